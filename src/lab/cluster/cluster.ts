@@ -4,7 +4,7 @@ import type { Host, HostedNode } from './hosts/host.ts';
 import { type TestClient, type TestClients, REPLY_TIMEOUT_MS } from './network/client.ts';
 import { createMessageCheck } from './network/message-check.ts';
 import { isClient, type Network } from './network/network.ts';
-import { findingOf, type Problem, type Warn } from './network/problem.ts';
+import { mistake, type Warn } from './network/mistakes.ts';
 import type { Finding } from '../judge/finding.ts';
 import { clip, quote } from '../../node/wire/quote.ts';
 
@@ -128,21 +128,21 @@ export class Cluster {
   #start(id: EndpointId): void {
     const { host, network, onFailure, warn } = this.#options;
     let isHeard = true;
-    const hearNoMore = (problem: Problem) => {
+    const hearNoMore = (wrong: Finding) => {
       isHeard = false;
       // The lab ignores this node from now on, so its answer to a set-up request would never come.
-      if (this.#demanding.has(id)) onFailure(findingOf(id, problem));
-      else warn('not heard', { node: id, ...problem });
+      if (this.#demanding.has(id)) onFailure(wrong);
+      else warn(id, wrong);
     };
     const node = host.launch(id, {
       onMessage: (sent, line) => {
         if (!isHeard) return;
-        const checked = this.#check(sent);
-        if ('problem' in checked) hearNoMore({ ...(line && { line }), ...checked });
+        const checked = this.#check(id, sent, line);
+        if ('problem' in checked) hearNoMore(checked);
         else network.send(checked.src, checked.dest, checked.body);
       },
       onNoMessage: hearNoMore,
-      onFailure: (problem) => onFailure(findingOf(id, problem)),
+      onFailure,
       onStopped: (whenRoom) => {
         this.#down.add(id);
         network.detach(id);
@@ -191,11 +191,11 @@ export class Cluster {
   #demand(id: EndpointId, request: Body, timeoutMs: number, done?: () => void): void {
     const client = this.#options.clients.create();
     this.#demanding.set(id, client);
-    client.request(id, request, timeoutMs, (reply, problem) => {
+    client.request(id, request, timeoutMs, (reply, wrong) => {
       client.leave();
       if (this.#demanding.get(id) === client) this.#demanding.delete(id);
       if (!reply && this.#pausesOf(id) > 0) return this.#demand(id, request, timeoutMs, done);
-      if (this.hasServed(id, request, timeoutMs, reply, problem)) done?.();
+      if (this.hasServed(id, request, timeoutMs, reply, wrong)) done?.();
     });
   }
 
@@ -205,62 +205,47 @@ export class Cluster {
     request: Body,
     timeoutMs: number,
     reply?: Body,
-    problem?: Problem,
+    wrong?: Finding,
   ): boolean {
-    const { onFailure, warn, host } = this.#options;
+    const { onFailure, warn } = this.#options;
     // Of the reply to `init`, Maelstrom looks at the type alone.
     if (request.type === 'init' && reply?.type === 'init_ok') {
-      if (problem) warn('wrong reply', { node, ...problem });
+      if (wrong) warn(node, wrong);
       return true;
     }
     const unserved = reply
-      ? (problem ?? problemOfRefusal(request, reply))
-      : problemOfSilence(request, timeoutMs, {
-          came: problem,
-          unendedLine: this.#nodes.get(node)?.unendedLine,
-          advice: host.adviceOnSilence,
-        });
-    if (unserved) onFailure(findingOf(node, unserved));
+      ? (wrong ?? refusalOf(node, request, reply))
+      : this.#silenceOf(node, request, timeoutMs, wrong);
+    if (unserved) onFailure(unserved);
     return unserved === undefined;
   }
-}
 
-/** The problem if a node answers `init` or `topology` with an error. */
-function problemOfRefusal({ type }: Body, reply: Body): Problem | undefined {
-  if (reply.type !== 'error') return undefined;
-  return {
-    problem: `answered ${type} with an error: ${quote(reply)}`,
-    advice: `A node must serve ${type} for a test to go on.`,
-  };
-}
-
-interface Silence {
-  /** The last message that answers no request, such as a reply without `in_reply_to`. */
-  came: Problem | undefined;
-  /** Output since the last newline. */
-  unendedLine: string | undefined;
-  /** How the node's language flushes its output. */
-  advice: string | undefined;
-}
-
-/** The problem if a node does not answer `init` or `topology` in time. */
-function problemOfSilence(
-  { type }: Body,
-  timeoutMs: number,
-  { came, unendedLine, advice = '' }: Silence,
-): Problem {
-  const problem = `did not answer ${type} within ${timeoutMs / 1000} s`;
-  if (came) return { ...came, problem: `${problem}, but ${came.problem}` };
-  if (unendedLine) {
-    return {
-      problem: `wrote ${clip(unendedLine)} and never ended the line`,
-      advice: 'A message is one line: it ends with a newline, and it is not heard before.',
-    };
-  }
-  return {
-    problem,
-    advice:
+  /** @param overlooked about the last message that answered no request, such as a reply without `in_reply_to` */
+  #silenceOf(node: EndpointId, { type }: Body, timeoutMs: number, overlooked?: Finding): Finding {
+    const what = `did not answer ${type} within ${timeoutMs / 1000} s`;
+    if (overlooked)
+      return { ...overlooked, problem: `Node ${node} ${what}. ${overlooked.problem}` };
+    const unended = this.#nodes.get(node)?.unendedLine;
+    if (unended) {
+      return mistake(
+        'broken rule',
+        node,
+        `wrote ${clip(unended)} and never ended the line`,
+        'A message is one line: it ends with a newline, and it is not heard before.',
+      );
+    }
+    return mistake(
+      'broken rule',
+      node,
+      what,
       `The reply is {"type": "${type}_ok", "in_reply_to": …}, on one line. Does the node serve ` +
-      `${type}, flush its output, and read its input line by line rather than to the end? ${advice}`,
-  };
+        `${type}, flush its output, and read its input line by line rather than to the end? ${this.#options.host.adviceOnSilence ?? ''}`,
+    );
+  }
+}
+
+function refusalOf(node: EndpointId, { type }: Body, reply: Body): Finding | undefined {
+  if (reply.type !== 'error') return undefined;
+  const what = `answered ${type} with an error: ${quote(reply)}`;
+  return mistake('broken rule', node, what, `A node must serve ${type} for a test to go on.`);
 }

@@ -2,9 +2,8 @@ import type { NodeProgram } from '../../node/kit/define-node.ts';
 import type { EndpointId, Message } from '../../node/wire/message.ts';
 import { NANOSECONDS_PER_MS } from '../cluster/clock-and-random/clock.ts';
 import { machinesOf } from '../play/cluster/played-machine.ts';
-import { breachesOf } from '../play/breaches.ts';
 import { choiceFor, findLike } from '../play/next-choice.ts';
-import { endingOf } from '../play/ending.ts';
+import { brokenRulesOf, endingOf } from '../play/ending.ts';
 import type { MessageVerb } from '../play/cluster/choice.ts';
 import { Play, type Subject } from '../play/cluster/play.ts';
 import { wordsOf } from '../play/cluster/question.ts';
@@ -37,30 +36,21 @@ export async function toChoices(
   const subject = machinesOf(program, workloadOf(options));
   const start = `start ${options.nodeCount} ${options.topology}`;
   const { happenings, outcome } = await record(options, program);
-  const { failure } = outcome;
   const possible = (choices: readonly string[]) => possibleOf(subject, [start, ...choices]);
   const wrongAfter = (some: readonly string[]) => {
     const choices = possible(some);
-    if (failure) return breachesOf(subject, choices).map(inGeneral);
-    return endingOf(subject, choices).findings.flatMap(namesOf);
+    const findings = outcome.failure
+      ? brokenRulesOf(subject, choices)
+      : endingOf(subject, choices).findings;
+    return findings.flatMap(namesOf);
   };
   const all = repeat(new Play(subject, [start]), happenings);
   const found = wrongAfter(all);
-  const named = failure
-    ? found.find((breach) => inGeneral(textOf(failure)).includes(breach))
-    : failuresIn(outcome).find((name) => found.includes(name));
+  const named = failuresIn(outcome).find((name) => found.includes(name));
   if (named === undefined) return undefined;
   const fails = async (some: readonly string[]) => wrongAfter(some).includes(named);
   const wrong = await beginningOf(all, fails);
   return wrong && possible(await minimise(wrong, fails));
-}
-
-const textOf = ({ problem, evidence }: Finding) =>
-  [problem, ...evidence.flatMap(({ why = [] }) => why)].join('\n');
-
-/** Makes a problem independent of node ids and numbers, so that a shorter run with the same problem matches. */
-function inGeneral(text: string): string {
-  return text.replace(/^n\d+ stops: /, '').replaceAll(/\d+/g, '0');
 }
 
 /** What decided the verdict on a test, in the order in which its report names it. */
@@ -69,8 +59,12 @@ function failuresIn({ results }: TestOutcome): string[] {
   return results.findings.filter((one) => one[by] === false).flatMap(namesOf);
 }
 
-/** A finding by its type; of a set, by each value that is missing: the last read decides whether it is lost or hidden. */
-function namesOf({ type, evidence }: Finding): string[] {
+/**
+ * A finding by its type. A broken rule by the rule, without its numbers: a shorter run has other nodes and terms. Of a set,
+ * by each value that is missing: the last read decides whether it is lost or hidden.
+ */
+function namesOf({ type, name, evidence }: Finding): string[] {
+  if (name !== undefined) return [name.replaceAll(/\d+/g, '0')];
   if (type !== 'lost' && type !== 'hidden') return [type];
   return evidence.map(({ value }) => `missing ${JSON.stringify(value)}`);
 }

@@ -38,12 +38,14 @@ export interface Evidence {
 
 /** One thing that is wrong, and where. */
 export interface Finding {
-  /** Its name, Maelstrom's where it has one: `lost`, `G1a`. */
+  /** Its kind, by Maelstrom's name where it has one: `lost`, `G1a`. */
   type: string;
   /** A general description of this type of finding. */
   problem: string;
   /** The finding in this test: which node, which value, how often. By default, `problem`. */
   sentence?: string;
+  /** Tells it from others of its type: the rule in a `view`, the error by which a node stopped, who waits in a deadlock. */
+  name?: string;
   /** Maelstrom's verdict: `true` if it accepts this, or does not check it. */
   maelstrom: Validity;
   /** The verdict by strict rules: they check more than Maelstrom, and blame no node for bad luck. */

@@ -1,6 +1,5 @@
 import { groupBy } from '../group-by.ts';
 import { listed } from '../words.ts';
-import { nameStop } from './breaches.ts';
 import type { Frame, NodeFrame } from './frame.ts';
 import { type Choice, readChoice } from './cluster/choice.ts';
 import { replyOf } from './cluster/label.ts';
@@ -32,7 +31,7 @@ export function consequencesOf(
     effect.type === 'answered' ? `${effect.node} answers ${replyOf(effect.reply)}` : [],
   );
   const stopped = effects.flatMap((effect) =>
-    effect.type === 'stopped' ? nameStop(effect.node, effect.text) : [],
+    effect.type === 'stopped' ? (effect.finding.name ?? effect.finding.problem) : [],
   );
   return [...describeChanges(nodes, before), ...replies, ...describeSent(effects), ...stopped];
 }

@@ -4,7 +4,6 @@ import type { AskedNodes } from '../judge/judge.ts';
 import { Operations } from '../judge/history/operations.ts';
 import { settingsOf } from '../run/workloads/parts/settings.ts';
 import type { Workload } from '../run/workloads/workload.ts';
-import { breachesOf } from './breaches.ts';
 import { Play, type Subject } from './cluster/play.ts';
 import { loadFor, wordsOf } from './cluster/question.ts';
 
@@ -141,19 +140,22 @@ function* askAfter(
   const asked = { nameOf: (process: number) => clients.nodeOf(process), count: nodes.length };
   const stops = new Suspicion('stopped', 'A node stops by itself.');
   for (const { id, isRunning } of nodes) if (!isRunning && !gone.has(id)) stops.add({ value: id });
-  const stuck = new Suspicion(deadlock ?? '', 'Nothing can happen any more.');
-  if (deadlock !== undefined) stuck.add({});
-  const waiting = new Suspicion(
-    `${unsettled} for ever, though all goes well`,
-    'Somebody waits for ever.',
-  );
-  if (deadlock === undefined && unsettled !== undefined) waiting.add({});
-  const found = [stops, stuck, waiting].filter(({ count }) => count > 0);
+  const found = [stops, standstillOf(deadlock, unsettled)].filter(({ count }) => count > 0);
   return {
     choices: play.choices.slice(begun),
     findings: found.length > 0 ? found : findingsIn(workload, clients.history, asked),
     asked,
   };
+}
+
+/** A deadlock, or else somebody who waits while things go on; each in words. */
+function standstillOf(deadlock: string | undefined, unsettled: string | undefined): Finding {
+  const isStuck = deadlock !== undefined;
+  const finding = isStuck
+    ? new Suspicion('deadlock', 'Nothing can happen any more.')
+    : new Suspicion('endless wait', 'Somebody waits for ever.');
+  if (isStuck || unsettled !== undefined) finding.add({});
+  return { ...finding, name: deadlock ?? `${unsettled} for ever, though all goes well` };
 }
 
 /** Takes all steps at once. */
@@ -162,6 +164,17 @@ export function allOf<T>(steps: Generator<void, T>): T {
     const { done, value } = steps.next();
     if (done) return value;
   }
+}
+
+/** The rules that nodes have broken while all this was chosen: those of their own `view`, or by stopping. */
+export function brokenRulesOf(subject: Subject, choices: readonly string[]): Finding[] {
+  const play = new Play(subject);
+  const byName = new Map<unknown, Finding>();
+  for (const choice of choices) {
+    const stops = play.choose(choice).flatMap((one) => (one.type === 'stopped' ? one.finding : []));
+    for (const one of [play.brokenRule ?? [], stops].flat()) byName.set(one.name, one);
+  }
+  return [...byName.values()];
 }
 
 /** How a run ends if all goes well from now on. */
@@ -174,7 +187,7 @@ export function endingOf(subject: Subject, choices: readonly string[]): Ending {
  * is empty if nothing is wrong, or if a rule is broken already.
  */
 export function wayToEnd(subject: Subject, choices: readonly string[]): readonly string[] {
-  if (breachesOf(subject, choices).length > 0) return [];
+  if (brokenRulesOf(subject, choices).length > 0) return [];
   const nameAll = ({ findings }: Ending) => findings.map(nameFinding).join('\n');
   const wrong = nameAll(endingOf(subject, choices));
   if (wrong === '') return [];
@@ -210,7 +223,8 @@ export function findingsIn(
 }
 
 /** What was found, in a few words: `lost 7`. */
-export function nameFinding({ type, evidence }: Finding): string {
+export function nameFinding({ type, name, evidence }: Finding): string {
+  if (name !== undefined) return name;
   const values = evidence.flatMap(({ value }) =>
     value === undefined ? [] : JSON.stringify(value),
   );

@@ -55,7 +55,7 @@ export function frameOf(play: Play, choice: string, before: Frame | undefined): 
   const { waiting, cut, effects } = play;
   return {
     choice,
-    problem: play.brokenRule,
+    problem: play.brokenRule?.name,
     effects: [...effects],
     nodes,
     waiting: [...waiting],

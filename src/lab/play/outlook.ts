@@ -38,10 +38,10 @@ export function* seekOutlook(
 
 function foretell({ findings, asked }: Ending): string {
   const told = findings.flatMap((finding) => {
-    const { type, problem, sentence = problem, evidence } = finding;
+    const { type, name, problem, sentence = problem, evidence } = finding;
     if (type === 'lost' || type === 'hidden') return foretellMissing(finding, asked);
     if (type === 'stopped') return `${listed(evidence.map(({ value }) => String(value)))} stops`;
-    return type.startsWith('deadlock') ? `it comes to a ${type}` : `it ends so: ${sentence}`;
+    return type === 'deadlock' ? `it comes to a ${name}` : `it ends so: ${sentence}`;
   });
   return `Left alone, ${told.join('; ')}`;
 }

@@ -15,7 +15,7 @@ import { TestClients } from '../cluster/network/client.ts';
 import { isClient, type Journal, Network } from '../cluster/network/network.ts';
 import { buildTopology } from '../cluster/network/topologies.ts';
 import { createReplyCheck } from '../cluster/network/reply-check.ts';
-import { findingOf, type Warn, Warnings } from '../cluster/network/problem.ts';
+import { type Warn, Warnings } from '../cluster/network/mistakes.ts';
 import { ServiceDesk } from '../cluster/services/service-desk.ts';
 import { PropagationTracker } from '../cluster/propagation-tracker.ts';
 import { LoadGenerator, type LoadProgress } from './clients/load-generator.ts';
@@ -212,18 +212,20 @@ export class TestRun {
     for (const journal of this.#journals) journal.add?.(stamped, requests);
   };
 
-  readonly #fail = (finding: Finding): void => {
+  /** Ends the test. Whichever mistake does so counts as a broken rule. */
+  readonly #fail = (mistake: Finding): void => {
+    const finding = { ...mistake, type: 'broken rule' };
     if (this.#lifecycle.getSnapshot().status === 'active') {
       this.#lifecycle.send({ type: 'failure', finding });
     } else this.#lateFailure ??= finding;
   };
 
-  readonly #warn: Warn = (kind, problem) => {
+  readonly #warn: Warn = (node, mistake) => {
     // The lab ignores this node from now on, so its set-up request would never be answered.
     const isAwaited = this.#workload.setUp && this.#loadBeganAt === undefined;
-    if (kind === 'not heard' && isAwaited) this.#fail(findingOf(problem.node, problem));
-    else this.#warnings.add(kind, problem);
-    this.#watch.note(kind, problem);
+    if (mistake.type === 'not heard' && isAwaited) this.#fail(mistake);
+    else this.#warnings.add(mistake);
+    this.#watch.note(node, mistake);
   };
 
   #createLifecycle() {

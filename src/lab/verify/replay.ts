@@ -1,10 +1,9 @@
-import { breachesOf } from '../play/breaches.ts';
 import { type Choice, writeChoice } from '../play/cluster/choice.ts';
 import type { NodeChoice } from '../play/cluster/course.ts';
 import { Play, type Subject } from '../play/cluster/play.ts';
 import type { PlayedNode } from '../play/cluster/played-node.ts';
 import { wordsOf } from '../play/cluster/question.ts';
-import { endingOf, nameFinding } from '../play/ending.ts';
+import { brokenRulesOf, endingOf, nameFinding } from '../play/ending.ts';
 import { choiceFor, findLike } from '../play/next-choice.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import type { Behaviour, TraceStep } from './behaviour.ts';
@@ -59,10 +58,8 @@ export function choicesOf(
 
 /** What is wrong with a run, or will be though all goes well from then on, if anything. */
 export function problemIn(subject: Subject, choices: readonly string[]): string | undefined {
-  const [breach] = breachesOf(subject, choices);
-  if (breach !== undefined) return breach;
   try {
-    const [finding] = endingOf(subject, choices).findings;
+    const finding = brokenRulesOf(subject, choices)[0] ?? endingOf(subject, choices).findings[0];
     return finding && nameFinding(finding);
   } catch (error) {
     if (error instanceof UsageError) return error.message; // the nodes answer each other without end

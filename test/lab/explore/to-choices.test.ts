@@ -1,12 +1,14 @@
 import { describe, expect, it } from '@jest/globals';
 import linKv, { view } from '../../../machines/lin-kv/lin-kv.ts';
+import { defineProtocol, Json, reply, request } from 'maelstate';
+import { setup } from 'xstate';
 import { fast } from 'maelstate/fast';
 import { createRaftMachine } from '../../../machines/raft/machine.ts';
 import gossip from '../../support/nodes/flood.ts';
 import tellOnce from '../../support/nodes/tell-once.ts';
 import { type NodeDefinition, nodeOf } from '../../../src/node/kit/define-node.ts';
 import { toChoices } from '../../../src/lab/explore/to-choices.ts';
-import { breachesOf } from '../../../src/lab/play/breaches.ts';
+import { brokenRulesOf } from '../../../src/lab/play/ending.ts';
 import { machinesOf } from '../../../src/lab/play/cluster/played-machine.ts';
 import { runSimulation } from '../../../src/lab/run/simulation/simulate.ts';
 import {
@@ -43,6 +45,21 @@ describe('the choices that go as wrong as a test', () => {
     ]);
   });
 
+  it('should lead to the error by which a node has stopped', async () => {
+    const actions = {
+      store: ({ event }: any) => {
+        if (event.body.message === 3) throw new RangeError('no room for 3');
+      },
+    };
+    const schemas = defineProtocol({ topology: request(), broadcast: request({ message: Json }) });
+    const machine = setup({ schemas, actions }).createMachine({
+      on: { topology: { actions: reply() }, broadcast: { actions: ['store', reply()] } },
+    } as never);
+    const options = completeOptions({ workload: 'broadcast', nodeCount: 2, timeLimit: 5, seed: 1 });
+    const choices = await toChoices(options, (nodeOf(machine) as NodeDefinition).create({}));
+    expect(choices).toEqual(['start 2 grid', expect.stringMatching(/^ask n\d broadcast 3$/)]);
+  });
+
   it('should be none where nothing goes wrong', async () => {
     expect(await choicesOf({})).toBeUndefined();
   });
@@ -69,7 +86,7 @@ describe('the choices that go as wrong as a test', () => {
     const choices = (await toChoices(options, raft)) ?? [];
     expect(choices.length).toBeLessThanOrEqual(20);
     const subject = machinesOf(raft, workloadOf(options));
-    expect(breachesOf(subject, choices).at(-1)).toMatch(
+    expect(brokenRulesOf(subject, choices).at(-1)?.name).toMatch(
       /^a leader in term \d that lacks a committed entry$/,
     );
   });

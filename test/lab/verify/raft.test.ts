@@ -5,7 +5,7 @@ import { answerVoteRequest } from '../../../machines/raft/steps/elections.ts';
 import { on, takingSteps } from '../../../machines/raft/steps/step.ts';
 import { defaultTunables as tunables } from '../../../machines/raft/tunables.ts';
 import { defaultsOf, type NodeProgram } from '../../../src/node/kit/define-node.ts';
-import { breachesOf } from '../../../src/lab/play/breaches.ts';
+import { brokenRulesOf } from '../../../src/lab/play/ending.ts';
 import { machinesOf } from '../../../src/lab/play/cluster/played-machine.ts';
 import { findWorkload } from '../../../src/lab/run/workloads/workloads.ts';
 import { type Bounds, boundsSchema } from '../../../src/lab/verify/bounds.ts';
@@ -35,7 +35,9 @@ it('should find the shortest way to two leaders where a node votes twice in a te
   const { choices = [] } = await prove(program, { timers: 2, links: 'stubborn' });
   expect(choices).toHaveLength(11);
   const subject = machinesOf(program, findWorkload('lin-kv'));
-  expect(breachesOf(subject, choices)).toEqual(['two leaders in term 1']);
+  expect(brokenRulesOf(subject, choices).map(({ name }) => name)).toEqual([
+    'two leaders in term 1',
+  ]);
 });
 
 it('should find two leaders where one vote is enough', async () => {

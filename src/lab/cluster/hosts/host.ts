@@ -1,6 +1,7 @@
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import type { Cuts } from '../faults/partition-shapes.ts';
-import type { PrintedLine, Problem } from '../network/problem.ts';
+import type { Finding } from '../../judge/finding.ts';
+import type { PrintedLine } from '../network/mistakes.ts';
 
 /** A node that a host runs. */
 export interface HostedNode {
@@ -23,9 +24,9 @@ export interface NodeCallbacks {
    */
   onMessage(message: unknown, line?: PrintedLine): void;
   /** Called when the node prints a line that is not a message. */
-  onNoMessage(problem: Problem): void;
+  onNoMessage(mistake: Finding): void;
   /** Called when the node has ended by itself, or broken a rule. */
-  onFailure(problem: Problem): void;
+  onFailure(mistake: Finding): void;
   /** Called when the node has stopped because its disk is full. `whenRoom` calls back once there is room. */
   onStopped?(whenRoom: (restart: () => void) => void): void;
 }

@@ -2,13 +2,12 @@ import type { NodeProgram } from '../../../node/kit/define-node.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import type { Inspection } from '../../../node/inspect/inspection.ts';
 import type { SimulatedDisks } from '../disks/simulated-disk.ts';
-import type { Problem } from '../network/problem.ts';
 import { NANOSECONDS_PER_MS } from '../clock-and-random/clock.ts';
 import type { SimulatedClock } from '../clock-and-random/simulated-clock.ts';
 import type { WallClocks } from '../clock-and-random/wall-clocks.ts';
 import type { Random } from '../clock-and-random/random.ts';
 import { SimulatedNode } from '../simulated-node/simulated-node.ts';
-import { RuleWatch } from '../simulated-node/rule-watch.ts';
+import { RuleWatch, stopOf } from '../simulated-node/rule-watch.ts';
 import { OutsideWork } from './outside-work.ts';
 import type { Host, HostedNode, NodeCallbacks } from './host.ts';
 
@@ -52,17 +51,13 @@ export class MachineHost implements Host {
     if (!this.#rules || this.#unchecked-- > 0) return;
     const broken = this.#rules.look(this.#nodes.values());
     this.#unchecked = Math.floor(this.#rules.logLength / ENTRIES_PER_STEP);
-    if (!broken) return;
-    this.#callbacks.get(broken.node)?.onFailure({
-      problem: broken.misstep ?? `breaks a rule of its own: ${broken.problem}`,
-      advice: 'Its module states this rule in its view, and lab play shows the way there.',
-    });
+    if (broken) this.#callbacks.get(broken.node)?.onFailure(broken.finding);
   }
 
   launch(id: EndpointId, callbacks: NodeCallbacks): HostedNode {
     const { program, areApart, clock, random, disks, wallClocks, onLog, inspect } = this.#options;
     const disk = disks?.of(id);
-    const outsideWork = new OutsideWork(callbacks.onFailure);
+    const outsideWork = new OutsideWork(id, callbacks.onFailure);
     const node = new SimulatedNode({
       id,
       program,
@@ -79,7 +74,7 @@ export class MachineHost implements Host {
       onOutsideWork: outsideWork.noteWork,
       onEnd: (failure) => {
         if (disk?.hasRefused) callbacks.onStopped?.((restart) => disk.whenRoom(restart));
-        else callbacks.onFailure(problemOfEnd(failure));
+        else callbacks.onFailure(stopOf(id, failure));
       },
     });
     this.#nodes.set(id, node);
@@ -87,17 +82,4 @@ export class MachineHost implements Host {
     node.start();
     return node;
   }
-}
-
-/** What is wrong when a node ends before it is stopped. */
-export function problemOfEnd(failure?: string): Problem {
-  if (failure === undefined) {
-    return {
-      problem: 'ended before its time: its machine has come to a final state',
-      advice:
-        'A node serves until it is stopped. An actor of its own can end instead: `invoke` it.',
-    };
-  }
-  const [reason = '', ...details] = failure.split('\n');
-  return { problem: `stopped: ${reason}`, advice: details.join('\n') };
 }

@@ -7,6 +7,7 @@ import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
 import { isClient } from '../network/network.ts';
 import { isService } from '../services/services.ts';
 import type { Cuts } from '../faults/partition-shapes.ts';
+import { mistake } from '../network/mistakes.ts';
 import type { Host, HostedNode, NodeCallbacks } from './host.ts';
 
 /** How long a node may take to connect, in milliseconds: less than `init` may take. */
@@ -106,9 +107,9 @@ export class NatsHost implements Host {
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
     if (!this.#nodes.has(id)) return;
-    const problem = `is not connected to NATS as a node of the cluster ${this.#cluster}`;
+    const what = `is not connected to NATS as a node of the cluster ${this.#cluster}`;
     const advice = `Start it: maelstate run FILE --nats URL --cluster ${this.#cluster} --id ${id} --nodes …`;
-    onFailure({ problem, advice });
+    onFailure(mistake('broken rule', id, what, advice));
   }
 
   #tellCuts(): void {

@@ -1,7 +1,9 @@
 import type { AnyActor, AnyActorRef } from 'xstate';
 import { nameOf } from '../../../node/runtime/host/describe-failure.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
-import type { Problem } from '../network/problem.ts';
+import type { EndpointId } from '../../../node/wire/message.ts';
+import type { Finding } from '../../judge/finding.ts';
+import { mistake } from '../network/mistakes.ts';
 
 /** Prefixes of Node.js's async resource types, and how error messages name them. */
 const kinds = [
@@ -22,10 +24,12 @@ const kinds = [
  * timers do complete.
  */
 export class OutsideWork {
-  readonly #onFailure: (problem: Problem) => void;
+  readonly #node: EndpointId;
+  readonly #onFailure: (mistake: Finding) => void;
   readonly #actors = new Set<AnyActorRef>();
 
-  constructor(onFailure: (problem: Problem) => void) {
+  constructor(node: EndpointId, onFailure: (mistake: Finding) => void) {
+    this.#node = node;
     this.#onFailure = onFailure;
   }
 
@@ -40,11 +44,14 @@ export class OutsideWork {
     const what = kinds.find(([start]) => kind.startsWith(start))?.[1];
     const actor = [...this.#actors].at(-1);
     if (!what || !actor) return; // whoever has begun it does not wait for it
-    this.#onFailure({
-      problem: `waits for ${what} in its actor ${nameOf(actor)}, which never comes in simulated time`,
-      advice:
+    this.#onFailure(
+      mistake(
+        'broken rule',
+        this.#node,
+        `waits for ${what} in its actor ${nameOf(actor)}, which never comes in simulated time`,
         'Timers, other actors, nodes and services are simulated, and may be awaited; files, sockets and ' +
-        'processes are not. Test on processes: leave out --simulate.',
-    });
+          'processes are not. Test on processes: leave out --simulate.',
+      ),
+    );
   };
 }

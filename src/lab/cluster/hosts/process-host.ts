@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseExact, stringifyExact } from '../../../node/wire/exact-json.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { LineFramer, MAX_LINE_BYTES } from '../../../node/runtime/line-framer.ts';
-import type { Problem } from '../network/problem.ts';
+import { mistake, type PrintedLine, quoteLine } from '../network/mistakes.ts';
 import type { Host, HostedNode, NodeCallbacks } from './host.ts';
 import { adviceOnFlushing, adviceOnLogs } from './log-advice.ts';
 import { errorsIn } from './logged-errors.ts';
@@ -79,7 +79,9 @@ class NodeProcess implements HostedNode {
   #lastWordsBytes = 0;
   #lineCount = 0;
   /** What it has printed since a line that is not a message: from then on, its output is ignored. */
-  #stray: { problem: Problem; lines: string[] } | undefined;
+  #stray:
+    | { what: string; advice: string; line?: PrintedLine | undefined; lines: string[] }
+    | undefined;
   #isStrayReported = false;
   /** Whether it was killed or has failed. Later events, even its exit, are ignored. */
   #isOver = false;
@@ -134,11 +136,10 @@ class NodeProcess implements HostedNode {
     if (!stdin || this.#isOver) return;
     stdin.write(`${this.#lines.get(body) ?? stringifyExact({ src, dest: this.#id, body })}\n`);
     if (stdin.writableLength > MAX_UNREAD_BYTES) {
-      this.#fail({
-        problem: `does not read its stdin: ${stdin.writableLength} bytes are waiting`,
-        advice:
-          'A node must go on reading while it works. Is it stuck in a loop, or in a deadlock?',
-      });
+      this.#fail(
+        `does not read its stdin: ${stdin.writableLength} bytes are waiting`,
+        'A node must go on reading while it works. Is it stuck in a loop, or in a deadlock?',
+      );
     }
   }
 
@@ -205,7 +206,7 @@ class NodeProcess implements HostedNode {
 
   #takeLine(text: string): void {
     const line = { number: ++this.#lineCount, text };
-    const ignore = (problem: string, advice: string) => this.#ignore({ problem, line, advice });
+    const ignore = (what: string, advice: string) => this.#ignore(what, advice, line);
     const onWire = "stdout is the node's wire: one JSON object a line and nothing else";
     const onLogs = () => adviceOnLogs(this.#options.bin, this.#options.args);
     let message: unknown;
@@ -235,10 +236,10 @@ class NodeProcess implements HostedNode {
   }
 
   #failToStart(error: NodeJS.ErrnoException): void {
-    this.#fail({
-      problem: `could not be started: ${error.message}`,
-      advice: `Is ${this.#options.bin} an executable file whose first line names its interpreter (#!/usr/bin/env node)?`,
-    });
+    this.#fail(
+      `could not be started: ${error.message}`,
+      `Is ${this.#options.bin} an executable file whose first line names its interpreter (#!/usr/bin/env node)?`,
+    );
   }
 
   #failOnExit(): void {
@@ -248,20 +249,20 @@ class NodeProcess implements HostedNode {
     const log = Buffer.concat(this.#lastWords).toString().trim();
     const error = errorsIn(log).at(-1);
     const how = signal ? `by signal ${signal}` : `with exit status ${code}`;
-    this.#fail({
-      problem: `ended before its time, ${how}${error ? `: ${error.what}` : ''}`,
-      advice: log
+    this.#fail(
+      `ended before its time, ${how}${error ? `: ${error.what}` : ''}`,
+      log
         ? error?.where.join('\n') ||
-          `The end of its stderr:\n${log.slice(-MAX_QUOTED_LOG_CHARACTERS)}`
+            `The end of its stderr:\n${log.slice(-MAX_QUOTED_LOG_CHARACTERS)}`
         : `It wrote nothing to stderr. ${signal ? ADVICE_ON_SIGNAL : ADVICE_ON_EXIT}`,
-    });
+    );
   }
 
   #failOnLongLine(): void {
-    this.#ignore({
-      problem: `printed a line of more than ${MAX_LINE_BYTES} bytes`,
-      advice: 'Maelstrom stops listening to a node that does. Send less at a time.',
-    });
+    this.#ignore(
+      `printed a line of more than ${MAX_LINE_BYTES} bytes`,
+      'Maelstrom stops listening to a node that does. Send less at a time.',
+    );
   }
 
   #keepLastWords(chunk: Buffer): void {
@@ -272,33 +273,37 @@ class NodeProcess implements HostedNode {
     }
   }
 
-  #ignore(problem: Problem): void {
+  #ignore(what: string, advice: string, line?: PrintedLine): void {
     if (this.#isOver || this.#stray) return;
-    this.#stray = { problem, lines: [] };
+    this.#stray = { what, advice, line, lines: [] };
     setTimeout(() => this.#reportStray(), LAST_WORDS_MS);
   }
 
-  /** Reports a line that is no message, with the error that it begins, or else with the first line that says something. */
   #reportStray(): void {
-    const { problem, lines } = this.#stray ?? {};
-    if (!problem || !lines || this.#isOver || this.#isStrayReported) return;
+    if (!this.#stray || this.#isOver || this.#isStrayReported) return;
     this.#isStrayReported = true;
-    const { line, advice } = problem;
-    if (!line) return this.#callbacks.onNoMessage(problem);
-    const printed = [line.text, ...lines, this.#framer.rest];
-    const [error] = errorsIn(`${printed.join('\n')}\n`);
-    const nth = printed.findIndex((text) => text.trim() !== '');
-    const shown = nth > 0 ? { number: line.number + nth, text: printed[nth] as string } : line;
-    const more = error ? [error.what, ...error.where] : [];
-    const all = [...more, advice].join('\n');
-    this.#callbacks.onNoMessage({ ...problem, line: shown, advice: all });
+    const { what, advice, line, lines } = this.#stray;
+    const shown = line ? showStray(line, [...lines, this.#framer.rest]) : [];
+    this.#callbacks.onNoMessage(mistake('not heard', this.#id, what, ...shown, advice));
   }
 
-  #fail(problem: Problem): void {
+  #fail(what: string, advice: string): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#callbacks.onFailure(problem);
+    this.#callbacks.onFailure(mistake('broken rule', this.#id, what, advice));
   }
+}
+
+/** Quotes the first line that says something, and the error that the lines hold, if they do. */
+function showStray(first: PrintedLine, next: readonly string[]): string[] {
+  const printed = [first.text, ...next];
+  const [error] = errorsIn(`${printed.join('\n')}\n`);
+  const nth = Math.max(
+    0,
+    printed.findIndex((text) => text.trim() !== ''),
+  );
+  const line = quoteLine({ number: first.number + nth, text: printed[nth] as string });
+  return error ? [line, error.what, ...error.where] : [line];
 }
 
 function isNestedDeeper(value: unknown, levels: number): boolean {

@@ -3,16 +3,17 @@ import { quote } from '../../../node/wire/quote.ts';
 import type { LabClock, TimerHandle } from '../clock-and-random/clock.ts';
 import type { Network, Parcel } from './network.ts';
 import type { CheckReply } from './reply-check.ts';
-import type { Problem, Warn } from './problem.ts';
+import type { Finding } from '../../judge/finding.ts';
+import { mistake, type Warn } from './mistakes.ts';
 
 /** How long a client waits for a reply, as Maelstrom's do, unless the workload says otherwise. */
 export const REPLY_TIMEOUT_MS = 5000;
 
 /**
- * Called once for each request, with the reply and what is wrong with it. After a timeout, `problem` is about the
+ * Called once for each request, with the reply and what is wrong with it. After a timeout, `wrong` is about the
  * last message that answered no request.
  */
-export type Settle = (reply?: Body, problem?: Problem) => void;
+export type Settle = (reply?: Body, wrong?: Finding) => void;
 
 interface OpenRequest {
   dest: EndpointId;
@@ -37,7 +38,7 @@ export class TestClient {
   readonly #late = new Set<number>();
   #lastMsgId = 0;
   /** The last message that answered no open request. */
-  #overlooked: Problem | undefined;
+  #overlooked: Finding | undefined;
 
   constructor(id: EndpointId, environment: ClientEnvironment) {
     this.id = id;
@@ -78,7 +79,10 @@ export class TestClient {
     const { clock, checkReply } = this.#environment;
     this.#open.delete(msgId);
     clock.clearTimeout(request.timer);
-    request.settle(body, checkReply(this.id, request.body, body));
+    request.settle(
+      body,
+      checkReply({ src: this.id, dest: request.dest, body: request.body }, body),
+    );
   }
 
   /** Ignores a message that answers no open request, as Maelstrom's clients do, and warns of it unless it is late. */
@@ -88,14 +92,12 @@ export class TestClient {
     const isSecond =
       Number.isInteger(msgId) && 0 < Number(msgId) && Number(msgId) <= this.#lastMsgId;
     const isMissing = msgId === undefined || msgId === null;
-    this.#overlooked = {
-      problem: isSecond
-        ? `answered request ${msgId} of ${this.id} once more: ${quote(body)}`
-        : `sent ${this.id} ${quote(body)}: ${isMissing ? 'in_reply_to is missing' : `no request of ${this.id} has the msg_id ${quote(msgId)}`}`,
-      advice: 'in_reply_to is the msg_id of the request, and each request has one reply.',
-    };
-    const kind = isSecond ? 'answered twice' : 'no question';
-    this.#environment.warn(kind, { node, ...this.#overlooked });
+    const what = isSecond
+      ? `answered request ${msgId} of ${this.id} once more: ${quote(body)}`
+      : `sent ${this.id} ${quote(body)}: ${isMissing ? 'in_reply_to is missing' : `no request of ${this.id} has the msg_id ${quote(msgId)}`}`;
+    const advice = 'in_reply_to is the msg_id of the request, and each request has one reply.';
+    this.#overlooked = mistake(isSecond ? 'answered twice' : 'no question', node, what, advice);
+    this.#environment.warn(node, this.#overlooked);
   }
 }
 

@@ -3,7 +3,8 @@ import Schema from 'typebox/schema';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { schemaProblem } from '../../judge/history/schema-problem.ts';
-import type { Problem } from './problem.ts';
+import type { Finding } from '../../judge/finding.ts';
+import { mistake, type PrintedLine, quoteLine } from './mistakes.ts';
 
 const envelope = Schema.Compile(
   Type.Object(
@@ -24,28 +25,28 @@ const envelope = Schema.Compile(
  * @returns a function of what was sent that gives back the message, or why it cannot be delivered
  */
 export function createMessageCheck(isEndpoint: (id: EndpointId) => boolean) {
-  return (sent: unknown): Message | Problem => {
+  return (node: EndpointId, sent: unknown, line?: PrintedLine): Message | Finding => {
+    const refuse = (what: string, advice: string) =>
+      mistake('not heard', node, what, quoteLine(line), advice);
     if (!envelope.Check(sent)) {
-      return {
-        problem: `sent what is not a message: ${schemaProblem(envelope, sent)}`,
-        advice:
-          'What is expected: {"src": string, "dest": string, "body": {…}}. All other parts belong in the body.',
-      };
+      return refuse(
+        `sent what is not a message: ${schemaProblem(envelope, sent)}`,
+        'What is expected: {"src": string, "dest": string, "body": {…}}. All other parts belong in the body.',
+      );
     }
     const message = sent as Message;
     const { src, dest, body } = message;
     if (!isEndpoint(src)) {
-      return {
-        problem: `sent a message in the name of ${quote(src)}, which does not exist`,
-        advice: "A node's own id, from init, is the src of what it sends.",
-      };
+      return refuse(
+        `sent a message in the name of ${quote(src)}, which does not exist`,
+        "A node's own id, from init, is the src of what it sends.",
+      );
     }
     if (!isEndpoint(dest)) {
-      return {
-        problem: `sent a message to ${quote(dest)}, which does not exist`,
-        advice:
-          'Send to the ids that init gives, or to a service such as seq-kv, and answer to the src of the request.',
-      };
+      return refuse(
+        `sent a message to ${quote(dest)}, which does not exist`,
+        'Send to the ids that init gives, or to a service such as seq-kv, and answer to the src of the request.',
+      );
     }
     return body ? message : { src, dest, body: {} as Message['body'] };
   };

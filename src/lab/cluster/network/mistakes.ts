@@ -2,45 +2,8 @@ import type { EndpointId } from '../../../node/wire/message.ts';
 import { clip } from '../../../node/wire/quote.ts';
 import { type Finding, Suspicion } from '../../judge/finding.ts';
 
-/** A line on a node's stdout. */
-export interface PrintedLine {
-  /** Counted from 1. */
-  number: number;
-  text: string;
-}
-
-/** What is wrong with a node; `findingOf` makes a finding of it. */
-export interface Problem {
-  /** Completes a sentence that begins with the node's name. */
-  problem: string;
-  /** The line that shows it, if the node printed one. */
-  line?: PrintedLine;
-  /** The likely cause, and what to do; may be empty. */
-  advice: string;
-}
-
-/** A node's problem that ends its test, as a finding. */
-export function findingOf(node: EndpointId, { problem, ...more }: Problem): Finding {
-  const finding = new Suspicion('broken rule', `Node ${node} ${problem}`);
-  const why = explained(more);
-  const error =
-    why.findLast((line) => /^\S*(error|exception|panic)/i.test(line)) ??
-    why.find((line) => /Error: /.test(line));
-  finding.add({ why }, error && `${finding.problem.replace(/\.$/, '')}: ${error}`);
-  return finding;
-}
-
-/** How much is shown of a line that a node has printed. */
-const MAX_LINE = 500;
-
-/** The line that shows what is wrong, and the advice. */
-function explained({ line, advice }: Pick<Problem, 'line' | 'advice'>): string[] {
-  const shown = line && `stdout, line ${line.number}: ${clip(line.text, MAX_LINE)}`;
-  return [...(shown ? [shown] : []), ...(advice === '' ? [] : advice.split('\n'))];
-}
-
-/** Mistakes of nodes that Maelstrom tolerates, by kind, with a description each. */
-const problems = {
+/** Types of mistakes that Maelstrom tolerates, with a description each. A `broken rule` ends the test. */
+const tolerated = {
   'not heard':
     'Nodes printed what is no message. Maelstrom hears nothing more of such a node, and neither did this test.',
   'wrong reply':
@@ -50,23 +13,56 @@ const problems = {
     'Nodes answered requests more than once. Clients overlook all but the first reply.',
 };
 
-type WarningKind = keyof typeof problems;
+/**
+ * One mistake of a node, as a finding. If the explanation quotes an error, the sentence ends with that.
+ *
+ * @param what completes a sentence that begins with the node's name
+ * @param explanation what shows the mistake, its likely cause, and what to do
+ */
+export function mistake(
+  type: keyof typeof tolerated | 'broken rule',
+  node: EndpointId,
+  what: string,
+  ...explanation: string[]
+): Finding {
+  const finding = new Suspicion(type, `Node ${node} ${what}`);
+  const why = explanation.flatMap((text) => (text === '' ? [] : text.split('\n')));
+  const error =
+    why.findLast((line) => /^\S*(error|exception|panic)/i.test(line)) ??
+    why.find((line) => /Error: /.test(line));
+  finding.add({ why }, error && `${finding.problem.replace(/\.$/, '')}: ${error}`);
+  return finding;
+}
+
+/** The explanation of a mistake, line by line. */
+export const whyOf = ({ evidence }: Finding): readonly string[] => evidence[0]?.why ?? [];
+
+/** A line on a node's stdout, counted from 1. */
+export interface PrintedLine {
+  number: number;
+  text: string;
+}
+
+/** Limit of a quoted line, in characters. */
+const MAX_LINE = 500;
+
+export const quoteLine = (line?: PrintedLine): string =>
+  line ? `stdout, line ${line.number}: ${clip(line.text, MAX_LINE)}` : '';
 
 /** Records a mistake that Maelstrom tolerates. */
-export type Warn = (kind: WarningKind, problem: Problem & { node: EndpointId }) => void;
+export type Warn = (node: EndpointId, mistake: Finding) => void;
 
-/** Collects what nodes did that their authors should mend, though Maelstrom accepts it. */
+/** Sums up tolerated mistakes: one finding for each type. */
 export class Warnings {
-  readonly #suspicions = new Map(
-    Object.entries(problems).map(([kind, problem]) => [kind, new Suspicion(kind, problem, true)]),
+  readonly #byType = new Map(
+    Object.entries(tolerated).map(([type, problem]) => [type, new Suspicion(type, problem, true)]),
   );
 
-  readonly add: Warn = (kind, { node, problem, ...more }) => {
-    const what = `Node ${node} ${problem}`;
-    this.#suspicions.get(kind)?.add(() => ({ why: [what, ...explained(more)] }), what);
-  };
+  add(one: Finding): void {
+    this.#byType.get(one.type)?.add({ why: [one.problem, ...whyOf(one)] }, one.problem);
+  }
 
   get findings(): Finding[] {
-    return [...this.#suspicions.values()];
+    return [...this.#byType.values()];
   }
 }

@@ -1,13 +1,14 @@
 import { type TSchema, Type } from 'typebox';
 import Schema from 'typebox/schema';
-import type { Body, EndpointId } from '../../../node/wire/message.ts';
+import type { Body, Message } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { replyOf } from '../../../node/wire/schemas.ts';
 import { schemaProblem } from '../../judge/history/schema-problem.ts';
-import type { Problem } from './problem.ts';
+import type { Finding } from '../../judge/finding.ts';
+import { mistake } from './mistakes.ts';
 
 /** Checks a reply against its schema. */
-export type CheckReply = (client: EndpointId, request: Body, reply: Body) => Problem | undefined;
+export type CheckReply = (request: Message, reply: Body) => Finding | undefined;
 
 const errorReply = Schema.Compile(Type.Object({ code: Type.Integer() }));
 
@@ -23,22 +24,22 @@ export function createReplyCheck(replies: Record<string, TSchema>): CheckReply {
       Schema.Compile(schema),
     ]),
   );
-  return (client, request, reply) => {
-    const question = () => `answered ${quote(request)} of ${client}`;
+  return ({ src: client, dest: node, body: request }, reply) => {
+    const answered = (how: string, advice: string) =>
+      mistake('wrong reply', node, `answered ${quote(request)} of ${client} with ${how}`, advice);
     if (reply.type === 'error') {
       if (errorReply.Check(reply)) return undefined;
-      return {
-        problem: `${question()} with an error without a code: ${quote(reply)}`,
-        advice:
-          'A whole number as its code says what has happened: 11, for instance, that nothing has and it may be tried again.',
-      };
+      return answered(
+        `an error without a code: ${quote(reply)}`,
+        'A whole number as its code says what has happened: 11, for instance, that nothing has and it may be tried again.',
+      );
     }
     const validator = validators.get(request.type);
     if (!validator || validator.Check(reply)) return undefined;
-    return {
-      problem: `${question()} with a wrong body: ${schemaProblem(validator, reply)}`,
-      advice: `What is expected: ${textOf(validator.Schema() as Described)}`,
-    };
+    return answered(
+      `a wrong body: ${schemaProblem(validator, reply)}`,
+      `What is expected: ${textOf(validator.Schema() as Described)}`,
+    );
   };
 }
 

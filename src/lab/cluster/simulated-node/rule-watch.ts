@@ -1,5 +1,7 @@
 import type { NodeView, View } from '../../../node/kit/view.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
+import type { Finding } from '../../judge/finding.ts';
+import { mistake } from '../network/mistakes.ts';
 import { ownView } from './own-view.ts';
 
 /** A node whose machine can be looked into. */
@@ -9,21 +11,35 @@ interface WatchedNode {
   readonly snapshot: unknown;
 }
 
-/** A rule of the nodes' own `view` that is broken. */
-export interface BrokenRule {
-  /** The node that broke it. */
+/** A broken rule, and the node whose step has broken it. */
+interface Broken {
   node: EndpointId;
-  /** What the node has done, in words that follow its name: its `misstep`. */
-  misstep?: string;
-  /** What must never be: a `problem` of all nodes. */
-  problem?: string;
+  finding: Finding;
+}
+
+const IN_VIEW = 'Its module states this rule in its view, and lab play shows the way there.';
+
+function brokenBy(node: EndpointId, what: string, name: string): Broken {
+  return { node, finding: { ...mistake('broken rule', node, what, IN_VIEW), name } };
+}
+
+/** The rule of all nodes is broken: one has stopped by itself, by a failure or in a final state. */
+export function stopOf(node: EndpointId, failure?: string): Finding {
+  const [reason, ...details] = (failure ?? 'its machine has come to a final state').split('\n');
+  const cure =
+    'A node serves until it is stopped. An actor of its own can end instead: `invoke` it.';
+  const finding =
+    failure === undefined
+      ? mistake('broken rule', node, `ended before its time: ${reason}`, cure)
+      : mistake('broken rule', node, `stopped: ${reason}`, ...details);
+  return { ...finding, name: `${node} stops: ${reason}` };
 }
 
 /** Checks the rules that a module states in its `view`: after each step, and on all nodes of a cluster. */
 export class RuleWatch {
   readonly #view: View<never>;
   readonly #seen = new Map<EndpointId, { node: WatchedNode; snapshot: unknown; view: NodeView }>();
-  #broken: BrokenRule | undefined;
+  #broken: Broken | undefined;
 
   constructor(view: View<never>) {
     this.#view = ownView(view);
@@ -35,9 +51,9 @@ export class RuleWatch {
   }
 
   /** The rule that is broken, now that something has happened. */
-  look(nodes: Iterable<WatchedNode>): BrokenRule | undefined {
+  look(nodes: Iterable<WatchedNode>): Broken | undefined {
     let changed: EndpointId | undefined;
-    let misstep: BrokenRule | undefined;
+    let misstep: Broken | undefined;
     for (const node of nodes) {
       const { id, isRunning, snapshot } = node;
       const known = this.#seen.get(id);
@@ -51,14 +67,17 @@ export class RuleWatch {
         if (isSame) continue;
         changed = id;
         const what = before && this.#view.misstep?.(before.view, view);
-        if (what) misstep ??= { node: id, misstep: what };
+        if (what) misstep ??= brokenBy(id, what, `${id} ${what}`);
       }
     }
     if (changed !== undefined) {
       const problem = this.#view.problem?.(
         [...this.#seen].map(([id, { view }]) => ({ ...view, id })),
       );
-      this.#broken = problem === undefined ? undefined : { node: changed, problem };
+      this.#broken =
+        problem === undefined
+          ? undefined
+          : brokenBy(changed, `breaks a rule of its own: ${problem}`, problem);
     }
     return misstep ?? this.#broken;
   }

@@ -6,6 +6,7 @@ import { Random } from '../../cluster/clock-and-random/random.ts';
 import { buildTopology, type Topology, topologyNames } from '../../cluster/network/topologies.ts';
 import type { MaelstromService } from '../../cluster/services/service.ts';
 import { services } from '../../cluster/services/services.ts';
+import type { Finding } from '../../judge/finding.ts';
 import type { Operation, Workload } from '../../run/workloads/workload.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { RuleWatch } from '../../cluster/simulated-node/rule-watch.ts';
@@ -28,7 +29,8 @@ export interface PlayedMessage extends Message {
 export type Effect =
   | { type: 'sent' | 'arrived' | 'lost'; message: PlayedMessage }
   | { type: 'answered'; node: EndpointId; question: string; reply: Body }
-  | { type: 'logged' | 'stopped'; node: EndpointId; text: string };
+  | { type: 'logged'; node: EndpointId; text: string }
+  | { type: 'stopped'; node: EndpointId; finding: Finding };
 
 /** What is played: nodes, and what clients ask of them. */
 export interface Subject {
@@ -69,7 +71,7 @@ export class Play extends Course<PlayedMessage> {
   /** What has come of the last choice; where time runs, ever more. */
   effects: Effect[] = [];
   /** The rule of the nodes' own `view` that is broken, or that a node has broken by the last choice. */
-  brokenRule: string | undefined;
+  brokenRule: Finding | undefined;
   readonly #rules: RuleWatch | undefined;
   #lastMessage = 0;
 
@@ -111,8 +113,7 @@ export class Play extends Course<PlayedMessage> {
     }
     this.#endTurn();
     this.choices.push(line);
-    const broken = this.#rules?.look(this.nodes);
-    this.brokenRule = broken?.misstep ? `${broken.node} ${broken.misstep}` : broken?.problem;
+    this.brokenRule = this.#rules?.look(this.nodes)?.finding;
     return this.effects;
   }
 
@@ -224,7 +225,7 @@ export class Play extends Course<PlayedMessage> {
           soon: (callback) => this.#due.push(callback),
           send: (message) => this.#send(message),
           log: (node, text) => this.effects.push({ type: 'logged', node, text }),
-          stopped: (node, text) => this.effects.push({ type: 'stopped', node, text }),
+          stopped: (node, finding) => this.effects.push({ type: 'stopped', node, finding }),
         }),
       );
     }

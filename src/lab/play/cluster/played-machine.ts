@@ -2,6 +2,7 @@ import type { NodeProgram } from '../../../node/kit/define-node.ts';
 import { SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
 import { MemoryDisk } from '../../cluster/disks/memory-disk.ts';
 import { ownView } from '../../cluster/simulated-node/own-view.ts';
+import { stopOf } from '../../cluster/simulated-node/rule-watch.ts';
 import type { Workload } from '../../run/workloads/workload.ts';
 import type { Subject } from './play.ts';
 
@@ -22,7 +23,7 @@ export function machinesOf(program: NodeProgram, workload: Workload, areApart = 
       soon,
       send,
       log: (text) => log(id, text),
-      onEnd: (problem = 'its machine has come to a final state') => stopped(id, problem),
+      onEnd: (failure) => stopped(id, stopOf(id, failure)),
     });
   };
   const view = program.view && ownView(program.view);

@@ -1,4 +1,5 @@
 import type { HeldTimer } from '../../cluster/clock-and-random/pausable-clock.ts';
+import type { Finding } from '../../judge/finding.ts';
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
 
 /** A node that is played, whatever runs it. */
@@ -30,7 +31,7 @@ interface PlayedEnvironment {
   send(message: Message): void;
   log(node: EndpointId, text: string): void;
   /** Called when it ends by itself. */
-  stopped(node: EndpointId, problem: string): void;
+  stopped(node: EndpointId, finding: Finding): void;
 }
 
 /** Makes a node that does not run yet. All that is random in it follows from the seed. */

@@ -1,6 +1,6 @@
 import type { Host, HostedNode } from '../../cluster/hosts/host.ts';
 import { createMessageCheck } from '../../cluster/network/message-check.ts';
-import type { Problem } from '../../cluster/network/problem.ts';
+import type { Finding } from '../../judge/finding.ts';
 import type { CreateNode } from '../cluster/played-node.ts';
 
 /** Accepts every endpoint: whether the receiver exists is checked on arrival. */
@@ -17,9 +17,9 @@ export function processesOf(host: Host): CreateNode {
       process?.kill();
       process = undefined;
     };
-    const fail = ({ problem, advice }: Problem) => {
+    const fail = (mistake: Finding) => {
       kill();
-      environment.stopped(id, `it ${problem}\n${advice}`);
+      environment.stopped(id, mistake);
     };
     return {
       id,
@@ -34,7 +34,7 @@ export function processesOf(host: Host): CreateNode {
       start: () => {
         process = host.launch(id, {
           onMessage: (sent) => {
-            const message = check(sent);
+            const message = check(id, sent);
             if ('problem' in message) fail(message);
             else environment.send(message);
           },

@@ -9,7 +9,7 @@ import {
 import type { Random } from '../../cluster/clock-and-random/random.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { type TestClients, REPLY_TIMEOUT_MS } from '../../cluster/network/client.ts';
-import type { Warn } from '../../cluster/network/problem.ts';
+import type { Warn } from '../../cluster/network/mistakes.ts';
 import {
   nodeOfProcess,
   type PlannedOperation,

@@ -1,7 +1,8 @@
 import { type ErrorBody, isDefinite, nameOfCode } from '../../../node/wire/error-codes.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import { type TestClient, REPLY_TIMEOUT_MS, type Settle } from '../../cluster/network/client.ts';
-import type { Problem, Warn } from '../../cluster/network/problem.ts';
+import type { Warn } from '../../cluster/network/mistakes.ts';
+import type { Finding } from '../../judge/finding.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { HistoryEvent } from '../../judge/history/history.ts';
@@ -88,8 +89,8 @@ export class Worker {
       if (step.done) return end({ type: 'ok', value: step.value, ...this.#session.remark?.() });
       this.#refuseUnknown(step.value);
       requests.push(step.value.type);
-      this.#client.request(this.node, step.value, this.#options.patienceMs, (reply, problem) => {
-        const failure = this.#failureOf(operation, reply, problem);
+      this.#client.request(this.node, step.value, this.#options.patienceMs, (reply, wrong) => {
+        const failure = this.#failureOf(operation, reply, wrong);
         if (failure) end(failure);
         else advance(steps.next(reply as Body));
       });
@@ -107,13 +108,13 @@ export class Worker {
   }
 
   /** Returns how the operation ends if its reply is missing, malformed or an error. */
-  #failureOf({ f }: Operation, reply?: Body, problem?: Problem): Ending | undefined {
+  #failureOf({ f }: Operation, reply?: Body, wrong?: Finding): Ending | undefined {
     const { idempotent, distrustsErrors } = this.#options.workload;
     const indefinite = idempotent?.has(f) ? 'fail' : 'info';
     if (!reply) return { type: indefinite, error: 'net-timeout' };
-    if (problem) this.#options.warn?.('wrong reply', { node: this.node, ...problem });
+    if (wrong) this.#options.warn?.(this.node, wrong);
     if (reply.type !== 'error') {
-      return problem && { type: 'info', error: ['malformed-reply', problem.problem] };
+      return wrong && { type: 'info', error: ['malformed-reply', wrong.problem] };
     }
     const { code, text } = reply as unknown as ErrorBody;
     const type = isDefinite(code) && !distrustsErrors ? 'fail' : indefinite;

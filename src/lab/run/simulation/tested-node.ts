@@ -4,9 +4,10 @@ import { services } from '../../cluster/services/services.ts';
 import { NANOSECONDS_PER_MS } from '../../cluster/clock-and-random/clock.ts';
 import { Random } from '../../cluster/clock-and-random/random.ts';
 import { SimulatedClock } from '../../cluster/clock-and-random/simulated-clock.ts';
-import { problemOfEnd } from '../../cluster/hosts/machine-host.ts';
 import { OutsideWork } from '../../cluster/hosts/outside-work.ts';
-import type { Problem } from '../../cluster/network/problem.ts';
+import { whyOf } from '../../cluster/network/mistakes.ts';
+import { stopOf } from '../../cluster/simulated-node/rule-watch.ts';
+import type { Finding } from '../../judge/finding.ts';
 import { giveNodesTheirWorlds, haveJobs, runJobs } from '../../cluster/world/async-worlds.ts';
 import { MemoryDisk } from '../../cluster/disks/memory-disk.ts';
 import { SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
@@ -53,7 +54,7 @@ export class TestedNode {
     this.#services = new Map(
       Object.entries(services).map(([name, create]) => [name, create(random.fork())]),
     );
-    const outsideWork = new OutsideWork((problem) => this.#fail(problem));
+    const outsideWork = new OutsideWork(this.#id, (mistake) => this.#fail(mistake));
     const soon = (callback: () => void) => void this.#clock.setTimeout(callback, 0);
     this.#node = new SimulatedNode({
       id: this.#id,
@@ -66,7 +67,7 @@ export class TestedNode {
       log: (text) => this.logs.push(text),
       onActor: outsideWork.noteActor,
       onOutsideWork: outsideWork.noteWork,
-      onEnd: (failure) => this.#fail(problemOfEnd(failure)),
+      onEnd: (failure) => this.#fail(stopOf(this.#id, failure)),
     });
     this.#start();
   }
@@ -144,8 +145,8 @@ export class TestedNode {
     if (this.#failure !== undefined) throw new Error(this.#failure);
   }
 
-  #fail({ problem, advice }: Problem): void {
-    this.#failure ??= `the node ${problem}: ${advice}`;
+  #fail(mistake: Finding): void {
+    this.#failure ??= [mistake.problem, ...whyOf(mistake)].join('\n');
   }
 
   #take(message: Message): void {

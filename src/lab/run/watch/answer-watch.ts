@@ -94,18 +94,17 @@ export class AnswerWatch implements Journal {
     this.#services.delete(node);
   }
 
-  /** Remembers what is wrong with a reply that nobody can have taken for one: `sent c1 …: in_reply_to is missing`. */
-  noteStray(node: EndpointId, problem: string): void {
-    this.#strays.set(node, { at: this.#options.clock.now(), text: `${node} ${problem}` });
+  /** Remembers what is wrong with a reply that nobody can have taken for one: `Node n0 sent c1 …: in_reply_to is missing`. */
+  noteStray(node: EndpointId, text: string): void {
+    this.#strays.set(node, { at: this.#options.clock.now(), text });
   }
 
   sent(parcel: Parcel, time: Nanoseconds): void {
     const misdirected = this.#questions.misdirected(parcel);
     if (misdirected) {
       const { node, client } = misdirected;
-      const what = `sent ${parcel.dest} ${quote(parcel.body)}, and ${client} waits for it: a reply goes to the src of its request`;
-      this.noteStray(node, what);
-      const why = `${node} ${what}`;
+      const why = `${node} sent ${parcel.dest} ${quote(parcel.body)}, and ${client} waits for it: a reply goes to the src of its request`;
+      this.noteStray(node, why);
       this.#misdirected.add({ why: [why] }, why);
     }
     const question = this.#questions.sent(parcel, time);

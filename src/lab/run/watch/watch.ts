@@ -8,7 +8,7 @@ import {
 import type { Fault } from '../../cluster/faults/fault.ts';
 import { REPLY_TIMEOUT_MS } from '../../cluster/network/client.ts';
 import type { Journal, Network, Parcel } from '../../cluster/network/network.ts';
-import type { Warn } from '../../cluster/network/problem.ts';
+import type { Warn } from '../../cluster/network/mistakes.ts';
 import { type Finding, Suspicion } from '../../judge/finding.ts';
 import type { Line } from '../../judge/judge.ts';
 import { nodeIdsOf, nodeOfProcess, type TestOptions, workloadOf } from '../test-options.ts';
@@ -66,12 +66,12 @@ export class Watch {
     network.disturb('nodes', this.#loops.disturb);
   }
 
-  readonly note: Warn = (kind, { node, problem }) => {
-    if (kind === 'not heard') {
+  readonly note: Warn = (node, { type, problem }) => {
+    if (type === 'not heard') {
       this.#isAllHeard = false;
       this.#answers.forget(node); // its silence has no other cause
     }
-    if (kind === 'no question') this.#answers.noteStray(node, problem);
+    if (type === 'no question') this.#answers.noteStray(node, problem);
   };
 
   /** A node has sent something to a client that has given up and left. */

@@ -26,7 +26,10 @@ describe('the watch over the rules of nodes', () => {
     nodes.n1 = 'leader';
     expect(watch.look(all)).toBeUndefined();
     nodes.n0 = 'leader';
-    expect(watch.look(all)).toEqual({ node: 'n0', problem: 'two leaders' });
+    expect(watch.look(all)).toMatchObject({
+      node: 'n0',
+      finding: { type: 'broken rule', name: 'two leaders' },
+    });
     all[1]!.isRunning = false;
     expect(watch.look(all)).toBeUndefined();
   });

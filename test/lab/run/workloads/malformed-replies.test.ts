@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { whyOf } from '../../../../src/lab/cluster/network/mistakes.ts';
 import { createReplyCheck } from '../../../../src/lab/cluster/network/reply-check.ts';
 import { workloads } from '../../../../src/lab/run/workloads/built-in.ts';
 import { findWorkload } from '../../../../src/lab/run/workloads/workloads.ts';
@@ -9,7 +10,8 @@ import type { Body } from '../../../../src/node/wire/message.ts';
 function check(workload: string, type: string, reply: string) {
   const checkReply = createReplyCheck(findWorkload(workload).replies);
   const body = { ...(parseExact(reply) as Body), in_reply_to: 7 };
-  return checkReply('c1', { type, msg_id: 7 }, body);
+  const wrong = checkReply({ src: 'c1', dest: 'n0', body: { type, msg_id: 7 } }, body);
+  return wrong && { problem: wrong.problem, advice: whyOf(wrong).join() };
 }
 
 type Case = [workload: string, request: string, reply: string, expectedAndFound: string];
