@@ -22,14 +22,18 @@ const empty: Tree<never, never> = { keys: [], parts: [], size: 0, height: 0 };
 
 /** The order of keys: numbers, then `NaN`, then texts. */
 function isBefore(a: unknown, b: unknown): boolean {
-  if (typeof a !== typeof b) return typeof a === 'number';
-  return (a as string) < (b as string) || (Number.isNaN(b) && !Number.isNaN(a));
+  // Each kind has a comparison of its own, which V8 compiles for that kind.
+  if (typeof a === 'string') return typeof b === 'string' && a < b;
+  return typeof b !== 'number' || (a as number) < b || (Number.isNaN(b) && !Number.isNaN(a));
 }
+
+const compare = (a: unknown, b: unknown) =>
+  a === b ? 0 : isBefore(a, b) ? -1 : Number(isBefore(b, a));
 
 /** Returns the place of the last key that is not behind another; -1 if all are. */
 function placeOf<K>(keys: readonly K[], key: K): number {
-  let [low, high] = [0, keys.length];
-  while (low < high) {
+  let low = 0;
+  for (let high = keys.length; low < high;) {
     const middle = (low + high) >> 1;
     if (isBefore(key, keys[middle])) high = middle;
     else low = middle + 1;
@@ -37,13 +41,14 @@ function placeOf<K>(keys: readonly K[], key: K): number {
   return low - 1;
 }
 
-/** Returns the leaf that has a key, and the key's place in it; `undefined` if none has. */
-export function find<K, V>(tree: Tree<K, V>, key: K): [Tree<K, V>, number] | undefined {
+/** Returns the value of a key, or `otherwise` if the tree lacks the key. */
+export function find<K, V, O>(tree: Tree<K, V>, key: K, otherwise: O): V | O {
   let node = tree;
   for (;;) {
     const place = placeOf(node.keys, key);
-    if (place === -1) return undefined;
-    if (node.height === 0) return isBefore(node.keys[place], key) ? undefined : [node, place];
+    if (place === -1) return otherwise;
+    if (node.height === 0)
+      return isBefore(node.keys[place], key) ? otherwise : (node.parts[place] as V);
     node = node.parts[place] as Tree<K, V>;
   }
 }
@@ -61,7 +66,6 @@ export function treeOf<K, V>(keys: readonly K[], values: readonly V[]): Tree<K, 
 function inOrder<K, V>(keys: readonly K[], values: readonly V[]): [readonly K[], readonly V[]] {
   const isInOrder = (key: K, at: number) => at === 0 || isBefore(keys[at - 1], key);
   if (keys.every(isInOrder)) return [keys, values]; // as they were saved
-  const compare = (a: K, b: K) => Number(isBefore(b, a)) - Number(isBefore(a, b));
   const places = keys
     .map((_, at) => at)
     .toSorted((a, b) => compare(keys[a] as K, keys[b] as K))
@@ -177,78 +181,59 @@ export function* leavesOf<K, V>(tree: Tree<K, V>): Generator<Tree<K, V>> {
   else for (const part of tree.parts) yield* leavesOf(part as Tree<K, V>);
 }
 
-/** The value of a key before a change, or after it, if it had one. */
-type Side<V> = { value: V } | undefined;
-
-type Difference<K, V> = [key: K, before: Side<V>, after: Side<V>];
-
-/** Iterates over the keys whose values differ in two trees. What both share is not looked at. */
+/** Iterates over the keys whose values differ in two trees; `undefined` stands for none. What both share is not looked at. */
 export function* differences<K, V>(
   before: Tree<K, V>,
   after: Tree<K, V>,
-): Generator<Difference<K, V>> {
-  if (before === after) return;
-  const { keys, height } = after;
-  if (keys !== before.keys || height !== before.height) {
-    yield* merged(before, after);
-    return;
+): Generator<[key: K, old: V | undefined, now: V | undefined]> {
+  const [olds, news] = unsharedLeaves(before, after);
+  let [old, now] = [olds.pop(), news.pop()];
+  let [oldAt, newAt] = [0, 0];
+  while (old || now) {
+    const oldKey = old?.keys[oldAt] as K;
+    const newKey = now?.keys[newAt] as K;
+    const order = old && now ? compare(oldKey, newKey) : old ? -1 : 1;
+    const one = order <= 0 ? (old?.parts[oldAt++] as V) : undefined;
+    const other = order >= 0 ? (now?.parts[newAt++] as V) : undefined;
+    if (order !== 0 || one !== other) yield [order < 0 ? oldKey : newKey, one, other];
+    if (oldAt === old?.size) [old, oldAt] = [olds.pop(), 0];
+    if (newAt === now?.size) [now, newAt] = [news.pop(), 0];
   }
-  for (let at = 0; at < keys.length; at++) {
-    const [old, now] = [before.parts[at], after.parts[at]];
+}
+
+type Nodes<K, V> = Tree<K, V>[];
+
+/** Returns the leaves that only one of two trees has, for each from the last to the first. */
+function unsharedLeaves<K, V>(before: Tree<K, V>, after: Tree<K, V>): [Nodes<K, V>, Nodes<K, V>] {
+  let [olds, news] = unshared(before.size > 0 ? [before] : [], after.size > 0 ? [after] : []);
+  for (let height = Math.max(before.height, after.height); height > 0; height--) {
+    [olds, news] = unshared(below(olds, height), below(news, height));
+  }
+  return [olds.toReversed(), news.toReversed()];
+}
+
+/** Returns the parts of nodes of a height; lower nodes stay as they are. */
+function below<K, V>(nodes: Nodes<K, V>, height: number): Nodes<K, V> {
+  const all: Nodes<K, V> = [];
+  for (const node of nodes) {
+    if (node.height < height) all.push(node);
+    else for (const part of node.parts) all.push(part as Tree<K, V>);
+  }
+  return all;
+}
+
+/** Leaves out the nodes that are in both of two ordered lists. */
+function unshared<K, V>(olds: Nodes<K, V>, news: Nodes<K, V>): [Nodes<K, V>, Nodes<K, V>] {
+  const left: [Nodes<K, V>, Nodes<K, V>] = [[], []];
+  for (let oldAt = 0, newAt = 0; oldAt < olds.length || newAt < news.length;) {
+    const old = olds[oldAt];
+    const now = news[newAt];
+    const order = old === now ? 0 : old && now ? compare(old.keys[0], now.keys[0]) : old ? -1 : 1;
+    if (order <= 0) oldAt++;
+    if (order >= 0) newAt++;
     if (old === now) continue;
-    if (height > 0) yield* differences(old as Tree<K, V>, now as Tree<K, V>);
-    else yield [keys[at] as K, { value: old as V }, { value: now as V }];
+    if (order <= 0) left[0].push(old as Tree<K, V>);
+    if (order >= 0) left[1].push(now as Tree<K, V>);
   }
-}
-
-/** A place in a tree: each node on the way there, with the position of the part that is next. */
-type Way<K, V> = { node: Tree<K, V>; at: number }[];
-
-/** Compares two trees in the order of their keys, as their nodes do not begin at the same ones. */
-function* merged<K, V>(before: Tree<K, V>, after: Tree<K, V>): Generator<Difference<K, V>> {
-  const [olds, news]: [Way<K, V>, Way<K, V>] = [[], []];
-  enter(olds, before);
-  enter(news, after);
-  while (olds.length > 0 || news.length > 0) {
-    const [old, now] = [nextOf(olds), nextOf(news)];
-    const isOld = old !== undefined && !(now && isBefore(now.key, old.key));
-    const isNew = now !== undefined && !(old && isBefore(old.key, now.key));
-    const [oldHeight, newHeight] = [isOld ? old.height : 0, isNew ? now.height : 0];
-    if (isOld && isNew && old.part === now.part && oldHeight === newHeight) {
-      pass(olds);
-      pass(news);
-    } else if (oldHeight + newHeight > 0) {
-      if (isOld && oldHeight >= newHeight) enter(olds, old.part as Tree<K, V>);
-      if (isNew && newHeight >= oldHeight) enter(news, now.part as Tree<K, V>);
-    } else {
-      const side = (next: { part: unknown }) => ({ value: next.part as V });
-      yield [
-        (isOld ? old : now)?.key as K,
-        isOld ? side(old) : undefined,
-        isNew ? side(now) : undefined,
-      ];
-      if (isOld) pass(olds);
-      if (isNew) pass(news);
-    }
-  }
-}
-
-/** Returns the part at a place, and the height of the node that has it; `undefined` at the end. */
-function nextOf<K, V>(way: Way<K, V>) {
-  const last = way.at(-1);
-  if (!last) return undefined;
-  const { node, at } = last;
-  return { key: node.keys[at] as K, part: node.parts[at], height: node.height };
-}
-
-function enter<K, V>(way: Way<K, V>, node: Tree<K, V>): void {
-  if (node.size > 0) way.push({ node, at: 0 });
-}
-
-/** Goes on to the next part. */
-function pass<K, V>(way: Way<K, V>): void {
-  for (let last = way.at(-1); last; last = way.at(-1)) {
-    if (++last.at < last.node.parts.length) return;
-    way.pop();
-  }
+  return left;
 }

@@ -1,5 +1,7 @@
 import { differences, find, leavesOf, type Tree, treeOf, withEntry, withoutKey } from './tree.ts';
 
+const ABSENT = Symbol('absent');
+
 /**
  * A map as an immutable value: `set` and `delete` return a new map and leave the old one as it was. They take as
  * long with many entries as with few, and older maps are as fast as the newest.
@@ -41,12 +43,11 @@ export class VersionedMap<K extends string | number, V> {
   }
 
   get(key: K): V | undefined {
-    const found = find(this.#tree, key);
-    return found && (found[0].parts[found[1]] as V);
+    return find(this.#tree, key, undefined);
   }
 
   has(key: K): boolean {
-    return find(this.#tree, key) !== undefined;
+    return find(this.#tree, key, ABSENT) !== ABSENT;
   }
 
   set(key: K, value: V): VersionedMap<K, V> {
@@ -84,10 +85,8 @@ export class VersionedMap<K extends string | number, V> {
   }
 
   /** Iterates over the keys whose values are others than in an older map; `undefined` stands for none. */
-  *differences(older: VersionedMap<K, V>): Generator<[K, old: V | undefined, now: V | undefined]> {
-    for (const [key, old, now] of differences(older.#tree, this.#tree)) {
-      yield [key, old?.value, now?.value];
-    }
+  differences(older: VersionedMap<K, V>): Generator<[K, old: V | undefined, now: V | undefined]> {
+    return differences(older.#tree, this.#tree);
   }
 
   /** Iterates in the order of the keys. */

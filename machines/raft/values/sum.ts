@@ -38,7 +38,11 @@ export const added = (one: Sum, other: Sum): Sum => ({
  */
 export function* readChange(before: unknown, after: unknown): Generator<undefined, Change> {
   const reader = new Reader();
-  yield* reader.read(1, before, after);
+  reader.read(1, before, after);
+  while (reader.isPaused) {
+    yield;
+    reader.goOn();
+  }
   const { digest, length, memory, wideTexts, members, unchanged } = reader;
   return { digest, length, memory, wideTexts, members, unchanged };
 }
@@ -92,76 +96,103 @@ class Reader implements Change {
   members = 0;
   unchanged = 0;
   #left = SLICE;
+  /** The rest of each list, map and object that a slice has ended in. Parts add to a sum in any order. */
+  readonly #rests: (() => void)[] = [];
   /** All bits of the characters of the last text. */
   #characters = 0;
 
+  get isPaused(): boolean {
+    return this.#rests.length > 0;
+  }
+
+  /** Reads the next slice. */
+  goOn(): void {
+    this.#left = SLICE;
+    while (this.#left > 0 && this.isPaused) this.#rests.pop()?.();
+  }
+
   /** @param place a digest of the way to the value */
-  *read(place: number, before: unknown, after: unknown): Generator<undefined, void> {
+  read(place: number, before: unknown, after: unknown): void {
     if (before === after) return;
-    const [old, now] = [jsonOf(before), jsonOf(after)];
-    const [oldKind, newKind] = [kindOf(old), kindOf(now)];
-    const kind = oldKind === 'nothing' ? newKind : oldKind;
+    const old = jsonOf(before);
+    const now = jsonOf(after);
+    const newKind = kindOf(now);
+    const kind = old === undefined ? newKind : kindOf(old);
     if (newKind !== kind && newKind !== 'nothing') {
-      yield* this.read(place, old, undefined);
-      yield* this.read(place, undefined, now);
+      this.read(place, old, undefined);
+      this.read(place, undefined, now);
     } else if (kind === 'leaf') {
       if (old !== undefined) this.#addLeaf(place, old, -1);
       if (now !== undefined) this.#addLeaf(place, now, 1);
     } else {
       const sign = Number(now !== undefined) - Number(old !== undefined);
       this.#add(sign, kind === 'list' ? mixed(place) : mixed(~place), 2, OBJECT_MEMORY);
-      if (kind === 'list') yield* this.#readLists(place, old as Items, now as Items);
-      else if (kind === 'map') yield* this.#readMaps(place, old as Entries, now as Entries);
-      else yield* this.#readObjects(place, old as Members, now as Members);
+      if (kind === 'list') this.#readLists(place, old as Items, now as Items);
+      else if (kind === 'map') this.#readMaps(place, old as Entries, now as Entries);
+      else this.#readObjects(place, old as Members, now as Members);
     }
   }
 
-  *#readLists(place: number, old: Items = [], now: Items = []): Generator<undefined, void> {
+  /** Calls `readAt` with each position from `from` on until it returns `false`; in later slices, if this one ends. */
+  #each(readAt: (at: number) => boolean, from = 0): void {
+    let at = from;
+    for (; this.#left > 0; at++) {
+      if (!readAt(at)) return;
+      this.members++;
+      this.#left--;
+    }
+    this.#rests.push(() => this.#each(readAt, at));
+  }
+
+  #readLists(place: number, old: Items = [], now: Items = []): void {
     const from = old instanceof List && now instanceof List ? now.sharedWith(old) : 0;
     const [olds, news] = [old.slice(from), now.slice(from)];
-    for (let at = 0; at < Math.max(olds.length, news.length); at++) {
+    this.#each((at) => {
+      if (at >= olds.length && at >= news.length) return false;
       const [one, other] = [itemAt(olds, at), itemAt(news, at)];
-      if (this.#isSliceOver()) yield;
       if (one === other) this.unchanged++;
-      else yield* this.#readMember(mixed(place + from + at), 0, one, other);
-    }
+      else this.#readMember(mixed(place + from + at), 0, one, other);
+      return true;
+    });
   }
 
-  *#readMaps(place: number, old = noEntries, now = noEntries): Generator<undefined, void> {
-    for (const [key, one, other] of now.differences(old)) {
-      if (this.#isSliceOver()) yield;
-      yield* this.#readNamed(place, String(key), one, other);
-    }
+  #readMaps(place: number, old = noEntries, now = noEntries): void {
+    const differences = now.differences(old);
+    this.#each(() => {
+      const { done, value } = differences.next();
+      if (!done) this.#readNamed(place, String(value[0]), value[1], value[2]);
+      return !done;
+    });
   }
 
-  *#readObjects(place: number, old: Members = {}, now: Members = {}): Generator<undefined, void> {
-    for (const name of Object.keys(now)) {
-      if (this.#isSliceOver()) yield;
-      const [one, other] = [own(old, name), now[name]];
-      if (one === other) this.unchanged++;
-      else yield* this.#readNamed(place, name, one, other);
-    }
-    for (const name of Object.keys(old)) {
-      if (this.#isSliceOver()) yield;
-      if (Object.hasOwn(now, name)) this.unchanged++;
-      else yield* this.#readNamed(place, name, old[name], undefined);
-    }
+  #readObjects(place: number, old: Members = {}, now: Members = {}): void {
+    const [oldNames, newNames] = [Object.keys(old), Object.keys(now)];
+    this.#each((at) => {
+      const name = newNames[at];
+      if (name === undefined) return false;
+      const one = oldNames[at] === name ? old[name] : own(old, name);
+      if (one === now[name]) this.unchanged++;
+      else this.#readNamed(place, name, one, now[name]);
+      return true;
+    });
+    this.#each((at) => {
+      const name = oldNames[at];
+      if (name === undefined) return false;
+      if (newNames[at] === name || Object.hasOwn(now, name)) this.unchanged++;
+      else this.#readNamed(place, name, old[name], undefined);
+      return true;
+    });
   }
 
-  #readNamed(place: number, name: string, old: unknown, now: unknown) {
+  #readNamed(place: number, name: string, old: unknown, now: unknown): void {
     const length = name.length + AROUND_MEMBER;
-    return this.#readMember(mixed(place ^ this.#textDigest(name, 0)), length, old, now);
+    this.#readMember(mixed(place ^ this.#textDigest(name, 0)), length, old, now);
   }
 
-  *#readMember(
-    place: number,
-    length: number,
-    old: unknown,
-    now: unknown,
-  ): Generator<undefined, void> {
+  #readMember(place: number, length: number, old: unknown, now: unknown): void {
     const sign = Number(now !== undefined) - Number(old !== undefined);
     this.#add(sign, 0, length + 1, length + MEMBER_MEMORY);
-    yield* this.read(place, old, now);
+    this.read(place, old, now);
   }
 
   #addLeaf(place: number, value: unknown, sign: number): void {
@@ -201,13 +232,6 @@ class Reader implements Change {
     }
     this.#characters = characters;
     return value;
-  }
-
-  #isSliceOver(): boolean {
-    this.members++;
-    if (--this.#left > 0) return false;
-    this.#left = SLICE;
-    return true;
   }
 }
 
