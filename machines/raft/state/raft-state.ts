@@ -96,6 +96,8 @@ export interface LeaderState {
   alarmAt: number;
   /** From which entry on it compares the states of the nodes again. */
   compareAt: number;
+  /** Whether the last command of its own clients was the only request that waited. */
+  hasLoneClient: boolean;
   reads: NumberedQueue<UnconfirmedReads>;
 }
 

@@ -5,7 +5,7 @@ import type { Entry } from '../state/log.ts';
 import { compareStates, nameEntry } from './comparing.ts';
 import { numberStart, takeStatus } from './cluster/joining.ts';
 import { answerReads } from './reads.ts';
-import { noteApplied } from './reading.ts';
+import { isReadingDue, noteApplied, readState } from './reading.ts';
 import { isFull, longestLog } from './size.ts';
 import type { Step } from './step.ts';
 import { clockOf, setAlarm } from './time.ts';
@@ -43,12 +43,13 @@ function keepCommitIndex(step: Step): void {
   step.queue((enqueue) => enqueue.raise({ type: 'commit.due', index }, { delay: COMMIT_DUE_MS }));
 }
 
-/** Writes the commit index, unless a record has taken it along since the timer began. */
+/** Writes the commit index, unless a record has taken it along since the timer began. Entries that have waited are read. */
 export function writeCommitIndex(step: Step, { index }: { index: number }): void {
   const { disk, persistent, commitIndex } = step.state;
   step.state.disk = { ...disk, isCommitDue: false };
   if (persistent.commitIndex < index) step.persist({ commitIndex });
   else keepCommitIndex(step);
+  if (isReadingDue(step)) readState(step, false);
 }
 
 /** @param origins gets the other nodes whose commands were applied */

@@ -54,6 +54,7 @@ export function becomeLeader(step: Step): void {
     alarmAt: Infinity,
     compareAt: log.last + step.tunables.comparedEntries,
     reads: NumberedQueue.none,
+    hasLoneClient: false,
   };
   const first = { ...raisedVersions(step), ...newCluster(step), ...founders(step) };
   step.persist({ log: log.append([stamped(step, first)]) });

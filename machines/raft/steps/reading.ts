@@ -27,22 +27,35 @@ const MAX_INTERVAL = 1000;
 /** Characters of entries after which it is: until then, the values that they have replaced stay in memory. */
 const MAX_UNREAD_LENGTH = 1_000_000;
 
+/** Entries that are read together while they follow each other closely, and the state is far from its limit. */
+const MAX_TOGETHER = 16;
+
 /** Takes note of entries that were applied, and reads what they have changed if that is due. */
 export function noteApplied(step: Step, before: Applied, length: number): void {
-  const { state, service } = step;
+  const { state } = step;
   const { size, applied } = state;
   const unreadLength = size.unreadLength + length;
   const unreadEntries = size.unreadEntries + applied.index - before.index;
   state.size = { ...size, unreadLength, unreadEntries };
-  const isReadable = service.isReadable(applied.state);
-  const isDue = isReadable
-    ? unreadEntries >= size.interval || unreadLength > MAX_UNREAD_LENGTH || isFull(state)
-    : unreadLength > Math.max(WHOLE_PART * size.length, WHOLE_LENGTH);
-  if (isDue) readState(step, false);
+  const mayWait =
+    state.disk.isCommitDue && // its timer has the rest read
+    unreadEntries < MAX_TOGETHER &&
+    size.length < size.limit / 2 &&
+    unreadLength < size.limit / 4;
+  if (mayWait) return;
+  if (isReadingDue(step)) readState(step, false);
   else if (isFull(state)) {
     state.size.length += changeOf(before.state, applied.state).length; // so that there is room at once
     tellSize(step);
   }
+}
+
+export function isReadingDue({ state, service }: Step): boolean {
+  const { unreadEntries, unreadLength, interval, length } = state.size;
+  if (unreadEntries === 0) return false;
+  return service.isReadable(state.applied.state)
+    ? unreadEntries >= interval || unreadLength > MAX_UNREAD_LENGTH || isFull(state)
+    : unreadLength > Math.max(WHOLE_PART * length, WHOLE_LENGTH);
 }
 
 /**

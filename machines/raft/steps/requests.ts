@@ -99,11 +99,11 @@ export function takeRequest(step: Step, request: RaftEvent): void {
   const waiting: WaitingRequest = { asked, command, ...client, since: state.now() };
   if (isRead) state.reads = state.reads.add(waiting);
   else state.commands = state.commands.add(waiting);
-  // An empty append brings `disk.synced` at the end of this turn. Only then `takeSynced` forwards requests, so that all of one turn
-  // are written together and sent in one message. While the disk is busy, that event comes anyway.
-  if (state.disk.synced === state.disk.appended) {
-    step.queue((enqueue) => enqueue.emit({ type: 'disk.append', records: [] }));
-  }
+  if (state.disk.synced < state.disk.appended) return; // `takeSynced` forwards it
+  // An empty append brings `disk.synced` at the end of this turn, so that all requests of one turn are written together and
+  // sent in one message. A client that is alone need not wait for others.
+  if (state.leaderState?.hasLoneClient && state.commands.size === 1) forwardRequests(step);
+  else step.queue((enqueue) => enqueue.emit({ type: 'disk.append', records: [] }));
 }
 
 /** Forwards new requests to the leader, or handles them if this node leads. */
@@ -120,6 +120,8 @@ export function forwardRequests(step: Step): void {
   state.nextCommand = commands.next;
   state.nextUnforwarded = commands.next;
   state.nextRead = reads.next;
+  const hasLoneClient = state.hasDisk && commands.size === 1 && reads.size === 0;
+  if (state.leaderState?.hasLoneClient === !hasLoneClient) step.updateLeader({ hasLoneClient });
   const parts = batchesOf(all, tunables.maxEntriesPerMessage, tunables.messageLength);
   for (const [place, some] of parts.entries()) {
     const body = {

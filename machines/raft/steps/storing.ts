@@ -80,9 +80,15 @@ function append(state: RaftState, record: Json): DiskRequest {
 export function released(state: RaftState, upTo: number): SendEvent[] {
   const { disk } = state;
   const held = disk.held.toJSON();
-  const first = held.findIndex(({ records }) => records > upTo);
-  const count = first === -1 ? held.length : first;
-  const syncedIndex = held[count - 1]?.lastLogIndex ?? disk.syncedIndex;
+  const messages: SendEvent[] = [];
+  let { syncedIndex } = disk;
+  let count = 0;
+  for (const waits of held) {
+    if (waits.records > upTo) break;
+    count++;
+    syncedIndex = waits.lastLogIndex;
+    for (const message of waits.messages) messages.push(message);
+  }
   state.disk = { ...disk, synced: upTo, syncedIndex, held: List.of(held.slice(count)) };
-  return held.slice(0, count).flatMap(({ messages }) => messages);
+  return messages;
 }

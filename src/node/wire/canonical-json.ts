@@ -25,5 +25,7 @@ export function isSameJson(one: unknown, other: unknown): boolean {
 
 function withSortedMembers(_key: string, part: unknown): unknown {
   if (typeof part !== 'object' || part === null || Array.isArray(part)) return part;
+  if (Object.keys(part).every((name, at, all) => at === 0 || (all[at - 1] as string) < name))
+    return part;
   return Object.fromEntries(Object.entries(part).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -69,6 +69,7 @@ export function unmarked(value: unknown): unknown {
 
 /** Whether an array, map or set is of no class that extends these. */
 const isOwnKind = (value: object) =>
+  Object.getPrototypeOf(value) === Array.prototype ||
   ['Array', 'Map', 'Set'].includes(Object.getPrototypeOf(value)?.constructor?.name);
 
 /** Functions by which `devalue` writes further kinds of values. */

@@ -6,5 +6,5 @@ export function uniqueId(): string {
   own ??= Array.from(crypto.getRandomValues(new Uint32Array(4)), (number) =>
     number.toString(16).padStart(8, '0'),
   ).join('');
-  return `${own}${(count++).toString(36)}`;
+  return `${(count++).toString(36)}${own}`; // nodes keep ids in order: what differs first is compared fastest
 }

@@ -11,8 +11,9 @@ type Snapshot = Omit<Persisted, 'sessionId' | 'children'>;
 
 /** @param waits why it waits for another version of its machine, if it does */
 export function viewOf(machine: AnyStateMachine, snapshot: Snapshot, waits?: string): ActorView {
-  const status = actorStatus(machine, { ...snapshot, waits });
-  const view = viewIn(snapshot, status, tagsIn(machine, snapshot.value));
+  const { value } = snapshot;
+  const status = actorStatus(machine, { status: snapshot.status, value, waits });
+  const view = viewIn(snapshot, status, tagsIn(machine, value));
   return status === 'waiting' && waits !== undefined ? { ...view, waits } : view;
 }
 
