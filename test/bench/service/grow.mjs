@@ -48,13 +48,22 @@ async function start(folder) {
     const changes = Math.max(...(await figures('term'))) - before;
     const sorted = state.latencies.toSorted((one, other) => one - other);
     const at = (share) => sorted[Math.floor(share * sorted.length)].toFixed(0);
-    return [name, at(0.5), at(0.99), (state.slowest * 1000).toFixed(0), `${changes}`];
+    return [
+      name,
+      at(0.5),
+      at(0.99),
+      sorted.at(-1).toFixed(0),
+      (state.slowest * 1000).toFixed(0),
+      `${changes}`,
+    ];
   };
   return { fill, measure };
 }
 
 export async function grow(root) {
-  const rows = [['', 'median ms', '99 % ms', 'longest turn, ms', 'changes of leader']];
+  const rows = [
+    ['', 'median ms', '99 % ms', 'slowest ms', 'longest turn, ms', 'changes of leader'],
+  ];
   const many = await start(join(root, 'many'));
   await many.fill(0, FEW, 100, 100);
   await many.measure('warm');

@@ -1,11 +1,11 @@
 // What does an event cost a durable statechart with so large a context, in µs of processor time? `actors.mjs` runs it:
-// node large-context.mjs CHECKOUT BYTES
+// node large-context.mjs CHECKOUT BYTES CLIENTS
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const [checkout, bytes] = process.argv.slice(2);
+const [checkout, bytes, clients = 1] = process.argv.slice(2);
 const load = createRequire(join(checkout, 'package.json'));
 const { serve } = await import(load.resolve('maelstate/service'));
 const { assign, createMachine } = load('xstate');
@@ -26,10 +26,12 @@ const machine = createMachine({
 
 const dataDir = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'context-'));
 const baskets = await serve(machine, { dataDir, log: () => {} });
-const send = async (times) => {
-  for (let left = times; left > 0; left--) await baskets.send('1', { type: 'up', text: `${left}` });
+const sendInTurn = async (id, times) => {
+  for (let left = times; left > 0; left--) await baskets.send(id, { type: 'up', text: `${left}` });
 };
-const times = Math.round(30_000_000 / (15_000 + Number(bytes)));
+const send = (times) =>
+  Promise.all(Array.from({ length: clients }, (_, id) => sendInTurn(`${id}`, times / clients)));
+const times = Math.round(30_000_000 / (15_000 + Number(bytes))) * Math.min(clients, 16);
 await send(times / 4);
 const before = process.cpuUsage();
 await send(times);

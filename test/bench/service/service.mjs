@@ -1,10 +1,11 @@
-// How many writes does a replicated service take, beside etcd? `npm run bench:service` prints the answer, with the
-// latency and the processor's time of a write. With `--grow`, see `grow.mjs`. All are on disk; BENCH_DIR names it. The clients are those that users
-// have: `maelstate/client` here, gRPC there, in a process of their own, whose time is told apart.
+// How many writes does a replicated service take, beside etcd, and beside another built checkout if BENCH_CONTROL names it?
+// `npm run bench:service` prints the answer, with the latency and the processor's time of a write. With `--grow`, see
+// `grow.mjs`. All are on disk; BENCH_DIR names it. The clients are those that users have: `maelstate/client` here, gRPC
+// there, in a process of their own, whose time is told apart.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { alternate, median, medianRatio, printTable } from '../parts/compare.mjs';
 import { endAll, startEtcd, startOurs } from './clusters.mjs';
 import { grow } from './grow.mjs';
@@ -48,7 +49,12 @@ async function measure(load, clients, keys) {
   };
 }
 
-const kinds = { ours: startOurs, ...(hasEtcd() && { etcd: startEtcd }) };
+const { BENCH_CONTROL: control } = process.env;
+const kinds = {
+  ours: startOurs,
+  ...(control && { control: (folder, size) => startOurs(folder, size, resolve(control)) }),
+  ...(hasEtcd() && { etcd: startEtcd }),
+};
 
 async function compare(size, keys) {
   const clusters = {};
@@ -72,12 +78,11 @@ async function compare(size, keys) {
     ]);
     print(`\n${size} node(s), ${clients} client(s), ${keys} keys`);
     printTable([HEAD, ...rows]);
-    if (!results.etcd) continue;
-    const ratio = (figure) => medianRatio(of('ours', figure), of('etcd', figure)).toFixed(2);
-    const ratios = ['rate', 'median', 'slow', 'cpu'].map(ratio);
-    print(
-      `  ours / etcd: writes ${ratios[0]}, median ${ratios[1]}, 99 % ${ratios[2]}, processor ${ratios[3]}`,
-    );
+    for (const other of Object.keys(kinds).slice(1)) {
+      const ratio = (figure) => medianRatio(of('ours', figure), of(other, figure)).toFixed(2);
+      const [rate, middle, slow, cpu] = ['rate', 'median', 'slow', 'cpu'].map(ratio);
+      print(`  ours / ${other}: writes ${rate}, median ${middle}, 99 % ${slow}, processor ${cpu}`);
+    }
   }
   endAll();
 }
