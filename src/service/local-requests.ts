@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { errorCodes } from '../node/wire/error-codes.ts';
 import type { Body, EndpointId, Message } from '../node/wire/message.ts';
 
@@ -6,6 +7,12 @@ const PREFIX = 'http';
 
 /** How long a node may take to answer, in milliseconds. */
 const PATIENCE_MS = 10_000;
+
+/**
+ * How long a request waits for a node that starts, in milliseconds: a proxy sends some as soon as the port is open. Clients
+ * wait a little longer, so that they hear the refusal.
+ */
+const STARTING_MS = 500;
 
 /** Identifies a client's request, so that one that is sent twice is carried out once. */
 export interface Asker {
@@ -23,6 +30,8 @@ export class LocalRequests {
   /** Callbacks of unanswered requests. */
   readonly #open = new Set<(reply: Body) => void>();
   #lastId = 0;
+  #onStart = () => {};
+  #starting: Promise<void> | undefined = new Promise((resolve) => (this.#onStart = resolve));
 
   /** @param take throws an RpcError when the node is not at work */
   constructor(nodeId: EndpointId, take: Take) {
@@ -36,6 +45,7 @@ export class LocalRequests {
    * @throws RpcError when the node is not at work
    */
   async ask(body: Body, asker?: Asker, timeoutMs = PATIENCE_MS): Promise<Body> {
+    if (this.#starting) await Promise.race([this.#starting, delay(STARTING_MS)]);
     const src = asker ? `${PREFIX}-${asker.client}` : PREFIX;
     const id = asker?.number ?? ++this.#lastId;
     let timer: NodeJS.Timeout | undefined;
@@ -56,6 +66,12 @@ export class LocalRequests {
       clearTimeout(timer);
       this.#open.delete(hear);
     }
+  }
+
+  /** Called when the node has started. */
+  open(): void {
+    this.#starting = undefined;
+    this.#onStart();
   }
 
   /** Answers all open requests with an error, as the node has ended. */

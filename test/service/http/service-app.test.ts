@@ -13,6 +13,7 @@ function createEcho(actors?: string, failure?: Error) {
     const { msg_id, ...parts } = body;
     hear({ ...parts, src, in_reply_to: msg_id as number });
   });
+  requests.open();
   const report = () => ({ node: 'n0', process: 'here', state: 'serving', lostMessages: 0 });
   return createServiceApp({
     requests,

@@ -12,7 +12,7 @@ import { beginLoad, faultsOf } from './load.ts';
  */
 const { EARLIER_RELEASE: earlier } = process.env;
 
-const bin = join(import.meta.dirname, '../../../bin/lin-kv');
+const here = join(import.meta.dirname, '../../..');
 const ids = ['n0', 'n1', 'n2'];
 
 /** Asks until there is an answer: on a busy machine, nodes may take long to agree on a leader. */
@@ -30,7 +30,7 @@ async function untilAnswered<T>(ask: () => Promise<T>): Promise<T> {
   let cluster: LiveCluster;
   afterAll(() => cluster.end());
 
-  test('is upgraded node by node, and loses nothing', async () => {
+  test('is upgraded node by node, half way back and up again, and no request fails', async () => {
     cluster = await LiveCluster.begin('earlier');
     cluster.lab = join(earlier as string, 'bin/lab');
     const old = ids.map((id) => cluster.start(join(earlier as string, 'bin/lin-kv'), id, ids));
@@ -39,16 +39,26 @@ async function untilAnswered<T>(ask: () => Promise<T>): Promise<T> {
     const place = { nats: cluster.server.url, cluster: cluster.name };
     const client = await connect(linKv, { ...place, timeoutMs: 10_000 });
     await untilAnswered(() => client.write({ key: 'kept', value: 7 }));
-    const stop = beginLoad(cluster.server.url, cluster.name);
+    const stop = beginLoad(cluster.server.url, cluster.name, 2);
 
-    delete cluster.lab;
-    for (const id of ids) {
+    const all = [...old];
+    const restart = async (id: string, release: string) => {
       await cluster.nodes.get(id)?.end('SIGTERM');
+      cluster.lab = join(release, 'bin/lab');
       // It knows the others from its disk, whatever it is told.
-      await cluster.start(bin, id, id === 'n1' ? [id] : ids).says('is at work');
-    }
+      const named = id === 'n1' && release === here ? [id] : ids;
+      const node = cluster.start(join(release, 'bin/lin-kv'), id, named);
+      all.push(node);
+      await node.says('is at work');
+      await cluster.settled(ids.length);
+      // Releases that run together compare their states every 1,000 entries.
+      const applied = async () => (await cluster.reports())[0]?.service?.appliedIndex ?? 0;
+      for (const end = (await applied()) + 1500; (await applied()) < end;);
+    };
+    for (const id of ['n0', 'n1']) await restart(id, here);
+    for (const id of ['n1', 'n0']) await restart(id, earlier as string);
+    for (const id of ids) await restart(id, here);
     expect(cluster.nodes.get('n1')?.stderr).toContain('n1 goes on with the members of its cluster');
-    await cluster.settled(ids.length);
     // The last node has to say what it knows, and all have to hear what comes of it.
     const engines = async () =>
       (await cluster.reports()).map((one) => one.service?.versions.engine);
@@ -64,7 +74,8 @@ async function untilAnswered<T>(ask: () => Promise<T>): Promise<T> {
     process.stderr.write(
       `${operations.length} operations; the longest pause was ${Math.round(longestPauseMs)} ms\n`,
     );
-    expect(faultsOf(told)).toEqual([]);
+    expect([faultsOf(told), told.failures]).toEqual([[], []]);
+    expect(all.map(({ stderr }) => stderr).join()).not.toContain('another state');
     expect(operations.length).toBeGreaterThan(20);
   }, 300_000);
 });

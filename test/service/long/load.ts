@@ -17,14 +17,17 @@ const SAME_KEYS_MS = 3000;
 /** What clients have asked of a cluster of lin-kv, and were told. */
 export interface Told {
   operations: TimedOperation<RegisterInput>[];
+  /** Why requests had no answer of the service's own. */
+  failures: string[];
   /** The longest time in which nobody was answered, and when that ended. */
   longestPauseMs: number;
   endedAt: string;
 }
 
 /** Clients that read, write and swap a few registers until they are told to stop. */
-export function beginLoad(nats: string, cluster: string): () => Promise<Told> {
+export function beginLoad(nats: string, cluster: string, pauseMs = 20): () => Promise<Told> {
   const operations: TimedOperation<RegisterInput>[] = [];
+  const failures: string[] = [];
   const over = new AbortController();
   let lastAnswer = performance.now();
   const longest = { longestPauseMs: 0, endedAt: '' };
@@ -49,9 +52,10 @@ export function beginLoad(nats: string, cluster: string): () => Promise<Told> {
         if (input.f === 'write') written.set(key, value);
       } catch (error) {
         if (!isRpcError(error)) throw error;
+        const output = { 'key-does-not-exist': 'absent', 'precondition-failed': 'mismatch' };
+        const claim = output[error.reason as keyof typeof output];
+        if (claim === undefined) failures.push(error.message);
         if (error.isDefinite) {
-          const output = { 'key-does-not-exist': 'absent', 'precondition-failed': 'mismatch' };
-          const claim = output[error.reason as keyof typeof output];
           if (claim === undefined) continue; // it has not happened
           const read = input.f === 'read' ? null : claim;
           operations.push({ ...asked, return: answered(), output: read });
@@ -60,7 +64,7 @@ export function beginLoad(nats: string, cluster: string): () => Promise<Told> {
           name += '+'; // what it has asked may happen yet
         }
       }
-      await delay(20);
+      await delay(pauseMs);
     }
     await client.close();
   }
@@ -82,7 +86,7 @@ export function beginLoad(nats: string, cluster: string): () => Promise<Told> {
   return async () => {
     over.abort();
     await Promise.all(workers);
-    return { operations, ...longest };
+    return { operations, failures, ...longest };
   };
 }
 
