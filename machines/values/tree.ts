@@ -190,6 +190,15 @@ export function* differences<K, V>(
   let [old, now] = [olds.pop(), news.pop()];
   let [oldAt, newAt] = [0, 0];
   while (old || now) {
+    if (old && old.keys === now?.keys) {
+      // Only values were replaced, so no key has to be fetched from memory.
+      for (let at = 0; at < old.size; at++) {
+        const [one, other] = [old.parts[at] as V, now.parts[at] as V];
+        if (one !== other) yield [old.keys[at] as K, one, other];
+      }
+      [old, now] = [olds.pop(), news.pop()];
+      continue;
+    }
     const oldKey = old?.keys[oldAt] as K;
     const newKey = now?.keys[newAt] as K;
     const order = old && now ? compare(oldKey, newKey) : old ? -1 : 1;
