@@ -1,5 +1,6 @@
 /**
- * Runs measurements in turn, A B C A B C …, so that a machine whose speed drifts treats all alike.
+ * Runs measurements in turn, A B C C B A …, so that a machine whose speed drifts treats all alike, and none always
+ * runs while another cleans up.
  *
  * @template T
  * @param {Record<string, () => Promise<T>>} measurements each resolves to what it measured
@@ -9,7 +10,8 @@
 export async function alternate(measurements, rounds) {
   const measured = Object.fromEntries(Object.keys(measurements).map((name) => [name, []]));
   for (let round = 0; round <= rounds; round++) {
-    for (const [name, measure] of Object.entries(measurements)) {
+    const all = Object.entries(measurements);
+    for (const [name, measure] of round % 2 ? all.toReversed() : all) {
       const value = await measure();
       if (round > 0) measured[name].push(value);
     }
