@@ -72,7 +72,7 @@ async function makeReport() {
   );
   if (code !== 1) throw new Error('the node of the report on the first page has not failed');
   const file = join(testRun, 'store/latest/run.json');
-  const { play: _, ...saved } = JSON.parse(readFileSync(file, 'utf8')); // its reader does not have this run
+  const { play: _, cwd: __, ...saved } = JSON.parse(readFileSync(file, 'utf8')); // its reader does not have this run
   writeFileSync(file, JSON.stringify(saved));
   await lab('report', 'store/latest');
   await lab('play', 'store/latest', '-o', 'steps.html');

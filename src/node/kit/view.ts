@@ -42,7 +42,7 @@ export type SeenNode = NodeView & { readonly id: EndpointId };
  * @typeParam C the machine's context
  * @example
  * export const view: View<Context> = {
- *   node: ({ context }) => ({ values: context.messages }),
+ *   node: ({ context }) => ({ values: context.known }),
  * };
  */
 export interface View<C> {

@@ -308,8 +308,9 @@ const order = setup({
     expect(calls.toSorted()).toEqual(ids.filter((id) => Number(id) % 2 === 0 && !id.endsWith('0')));
     await failures.getByRole('heading', { name: '2 payments failed, for 1 reason' }).waitFor();
     await failures.getByRole('button', { name: 'Retry all' }).click();
+    await page.mouse.move(0, 0);
     await failures.getByText('2 payments retried; 2 failed again').waitFor();
-    // The pointer is in the list: the line of those that go on keeps its place.
+    // Wherever the pointer is, those that have failed again do not move up.
     expect(await newest.textContent()).toMatch(/^0the bank answers 503.*no longer failed$/);
     await failures.getByRole('link', { name: '110' }).click();
     await page.getByRole('button', { name: 'Retry' }).click();

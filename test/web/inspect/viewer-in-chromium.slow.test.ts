@@ -227,7 +227,7 @@ describeInChromium('the viewer in Chromium', () => {
     await page.locator('.row', { hasText: 'assign known' }).last().click();
     const context = page.locator('.context');
     await context.locator('.changes').waitFor();
-    expect(await context.locator('.changes dt').allTextContents()).toContain('messages.count');
+    expect(await context.locator('.changes dt').allTextContents()).toContain('known.count');
     const rest = context.locator('details .json');
     expect(await rest.isVisible()).toBe(false);
     await context.locator('summary').click();

@@ -37,6 +37,7 @@ export function buildReport(
       end: run.end,
       verdict: run.verdict,
       startedAt: run.startedAt,
+      ...(run.cwd !== undefined && { cwd: run.cwd }),
       durationSeconds: run.durationSeconds,
       seed: run.options.seed,
       isSimulated: run.isSimulated,

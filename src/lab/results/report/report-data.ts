@@ -113,7 +113,7 @@ interface Results {
 /** What was tested, and how it ended. */
 export interface RunInfo extends Pick<
   SavedRun,
-  'end' | 'verdict' | 'startedAt' | 'durationSeconds' | 'isSimulated' | 'command' | 'node'
+  'end' | 'verdict' | 'startedAt' | 'durationSeconds' | 'isSimulated' | 'command' | 'cwd' | 'node'
 > {
   /** The name of the run's folder, which says when it began. */
   name: string;

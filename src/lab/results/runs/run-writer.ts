@@ -86,6 +86,7 @@ export class RunWriter implements Journal {
     if (isInspected) this.#inspection = new NdjsonFile(join(this.folder, INSPECTION_FILE));
     this.#run = {
       startedAt: startedAt.toISOString(),
+      cwd: process.cwd(),
       pid: process.pid,
       ...run,
       command: commandIn(this.folder),

@@ -17,6 +17,8 @@ const begun = {
   isSimulated: Type.Boolean(),
   /** The command line that repeats the run. */
   command: Type.String(),
+  /** The working directory of its commands; missing in runs of earlier versions. */
+  cwd: Type.Optional(Type.String()),
   /** What every node runs: an executable or a module, and its own arguments. */
   node: Type.Object({
     bin: Type.String(),

@@ -6,7 +6,7 @@ import { shortJson } from '../../shared/context/json-text.tsx';
 import { formatLocalTime } from '../../shared/format.ts';
 import { arrangeLanes } from '../../shared/space-time/lanes.ts';
 import { MessageSummary } from '../../shared/space-time/message-summary.tsx';
-import { isOfClient } from '../../shared/space-time/message-table.ts';
+import { isClientName } from '../../shared/space-time/message-table.ts';
 import { SpaceTime } from '../../shared/space-time/space-time.tsx';
 import { durationOf, type TimeRange } from '../../shared/time-range.ts';
 import { bandsOf, readMessages } from '../messages/read-messages.ts';
@@ -26,6 +26,7 @@ export function ComparisonPage({ data }: { data: Comparison }) {
   const { told, runs, partedAt, others } = data;
   const [view, setView] = useState(() => viewBefore(data));
   const kinds = useMemo(() => runs.flatMap((run) => run.messages.map(({ type }) => type)), [runs]);
+  const hasClients = runs.some(({ next }) => next && [next.src, next.dest].some(isClientName));
   return (
     <>
       <header>
@@ -54,6 +55,7 @@ export function ComparisonPage({ data }: { data: Comparison }) {
             name={names[index] as string}
             run={run}
             kinds={kinds}
+            hasClients={hasClients}
             partedAt={partedAt}
             view={view}
             onView={setView}
@@ -70,13 +72,17 @@ export function ComparisonPage({ data }: { data: Comparison }) {
   );
 }
 
-/** From some messages before the runs part until shortly after. */
+/** From some messages before the runs part until shortly after the next message of each has arrived. */
 function viewBefore({ runs, partedAt = 0 }: Comparison): TimeRange {
   const at = toSeconds(partedAt);
   const before = runs[0].messages.filter(({ sentAt }) => sentAt < partedAt);
   const first = toSeconds(before.at(-FIRST_MESSAGES)?.sentAt ?? before[0]?.sentAt ?? partedAt);
-  const length = Math.max(MIN_LENGTH, at - first);
-  return { from: at - length, to: at + AFTERWARDS * length };
+  const ends = runs.flatMap(({ next, messages }) =>
+    next ? (messages.find(({ id }) => id === next.id)?.arrivedAt[0] ?? next.at) : [],
+  );
+  const last = toSeconds(Math.max(partedAt, ...ends));
+  const length = Math.max(MIN_LENGTH, at - first, last - at);
+  return { from: at - length, to: last + AFTERWARDS * length };
 }
 
 /** The parts of the message in which the runs differ, if both send it on the same way. */
@@ -117,18 +123,19 @@ interface SideProps {
   run: ComparedRun;
   /** The types of messages of both runs, so that each has one colour. */
   kinds: readonly string[];
+  /** Whether clients have lanes: in both pictures or in neither, so that these can be compared. */
+  hasClients: boolean;
   partedAt: number | undefined;
   view: TimeRange;
   onView: (view: TimeRange) => void;
 }
 
 /** What came of a run, and its messages around the moment at which it leaves the other. */
-function Side({ name, run, kinds, partedAt, view, onView }: SideProps) {
+function Side({ name, run, kinds, hasClients, partedAt, view, onView }: SideProps) {
   const { startedAt, address, verdict, told, nodes, messages, faults, next } = run;
   const { table, lanes, bands, differing } = useMemo(() => {
     const seen = readMessages(messages, kinds);
     const found = seen.list.find(({ id }) => id === next?.id);
-    const hasClients = found !== undefined && isOfClient(found);
     return {
       table: seen,
       lanes: arrangeLanes(seen, nodes, hasClients),
