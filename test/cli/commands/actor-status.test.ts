@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import {
   describeActor,
   describeActors,
+  describeRefused,
   describePast,
 } from '../../../src/cli/commands/service/actor-status.ts';
 
@@ -81,5 +82,16 @@ test('actors are counted, and those named that need somebody', async () => {
     `42         paying  stuck    0.order.paying since ${beganAt}, attempt 5`,
     'and 11 more',
     'Fix the cause, then run maelstate retry: all failed actors go on',
+  ]);
+});
+
+test('refused events are named with their reason, and those that only wait are not', async () => {
+  const sent = { from: '42', to: { machine: 'depot', id: 'east' }, event: { type: 'reserve' } };
+  const events = [{ ...sent, status: 'waiting' }];
+  const ask = async () => ({ events });
+  expect(await describeRefused({ ask })).toBe('');
+  events.push({ ...sent, status: 'refused', problem: 'it is gone' } as never);
+  expect((await describeRefused({ ask })).split('\n').slice(1, -1)).toEqual([
+    '42      reserve to depot east: it is gone',
   ]);
 });

@@ -98,6 +98,10 @@ test('what a machine does not know, or fails by, is refused, kept with the reaso
   expect(await senders.resend({ delivery: left[0]?.delivery as string })).toBe(1);
   await senders.pass(1000);
   expect(await boxes.get('b1')).toMatchObject({ context: { got: ['sense'] } });
+  for (const vague of [{ from: 's2' }, 's2', { id: undefined }, { id: 's1', status: 'waiting' }]) {
+    await expect(senders.drop(vague as never)).rejects.toThrow('drop takes the id of a sender');
+  }
+  await expect(senders.resend({ from: 's2' } as never)).rejects.toThrow('of the list, not from');
   expect(await senders.drop({ id: 's1' })).toBe(1);
   expect(await senders.undelivered()).toEqual([]);
 });
@@ -160,7 +164,10 @@ test('self names one life of an actor, and an id whoever has it', async () => {
   await senders.pass(100);
   expect(await boxes.get('b1')).toMatchObject({ context: { got: [1, 2, 3] } });
   expect(await senders.undelivered()).toMatchObject([
-    { from: 's2', problem: expect.stringContaining('sender s1 has ended') },
+    {
+      from: 's2',
+      problem: expect.stringContaining('sender s1 has ended, and another has its id now'),
+    },
   ]);
 });
 

@@ -1,7 +1,13 @@
 import { isReady } from '../../../service/http/pages.ts';
 import type { NodeReport } from '../../../service/nats/node-report.ts';
 import type { ActorDetails, ActorHistory } from '../../../service/http/console-data.ts';
-import { describeActor, describeActors, describePast, table } from './actor-status.ts';
+import {
+  describeActor,
+  describeActors,
+  describePast,
+  describeRefused,
+  table,
+} from './actor-status.ts';
 import { asking } from './ask.ts';
 import { clusterReports, onNats } from './cluster-reports.ts';
 import { askNearby, type Whereabouts } from './nearby.ts';
@@ -37,7 +43,9 @@ export async function runStatusCommand(place: Whereabouts, actor?: string): Prom
   }
   if (reports.some((report) => report.actors !== undefined && isReady(report))) {
     await asking({ ...place, timeout: 5 }, async (client) => {
-      process.stdout.write(`\n${await describeActors(client)}\n`);
+      for (const text of [await describeActors(client), await describeRefused(client)]) {
+        if (text !== '') process.stdout.write(`\n${text}\n`);
+      }
     });
   }
   return reports.some(isReady) ? READY_STATUS : NOT_READY_STATUS;

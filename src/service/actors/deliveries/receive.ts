@@ -98,7 +98,14 @@ export async function receive(order: ReceiveOrder, hosting: Hosting, turn: Turn)
     const act: Act = (system) => {
       const logic = system.logicOf(sessionId);
       const isUnknown = child && isStateMachine(logic) && !knowsEvent(logic, event.type);
-      if (!logic) problem = `has ended in ${stateName(system.snapshot.value)}`;
+      const isOther =
+        sessionId !== undefined && !system.logicOf(rootOf(sessionId)) && system.logicOf();
+      if (isOther) problem = 'has ended, and another has its id now';
+      else if (!logic)
+        problem =
+          child && system.logicOf()
+            ? 'has stopped the child that was meant'
+            : `has ended in ${stateName(system.snapshot.value)}`;
       else if (isUnknown) problem = `has a child ${logic.id}, which knows no event ${event.type}`;
       else taken = system.handle({ at: now(), event, key, ...child });
       return taken;

@@ -1,4 +1,5 @@
 import type { AnyEventObject } from 'xstate';
+import { RpcError } from '../../../node/kit/rpc-error.ts';
 import type { HostedActors, Post } from '../host/hosting.ts';
 import { shown } from '../reads/actor-view.ts';
 import type { UndeliveredEvent } from '../reads/follow-actor.ts';
@@ -9,6 +10,20 @@ import { type Delivery, eventIn, Numbers } from './delivery.ts';
 export interface Chosen {
   id?: string | undefined;
   delivery?: string | undefined;
+}
+
+/** Members of a request that choose no events: they say how it travels. */
+const ENVELOPE = new Set(['type', 'msg_id', 'machine', 'first_incomplete', 'repeated_after_ms']);
+
+/** @throws RpcError when a request would change other events than were meant: one that names none means all */
+export function checkChosen(body: Chosen & { type: 'resend' | 'drop' }): void {
+  const { id, delivery, ...others } = body;
+  const unknown = Object.keys(others).find((name) => !ENVELOPE.has(name));
+  const isAll = id === undefined && delivery === undefined;
+  if (unknown === undefined && !(isAll && body.type === 'drop')) return;
+  const given = unknown === undefined ? '' : `, not ${unknown}`;
+  const text = `${body.type} takes the id of a sender, or a delivery of the list${given}: {"id": "42"}`;
+  throw new RpcError('malformed-request', text);
 }
 
 function* deliveriesIn(
