@@ -1,3 +1,4 @@
+import { FinalReads } from './final-reads.ts';
 import { Suspicion, undecided } from './finding.ts';
 import { jsonKey } from '../../node/wire/canonical-json.ts';
 import type { HistoryOperation } from './history/operations.ts';
@@ -23,9 +24,11 @@ export class CounterJudge implements Judge {
   #isChanged = false;
   readonly #open = new Set<HistoryOperation>();
   readonly #finalReads: { process: number; event: number; value: unknown }[] = [];
+  readonly #readers = new FinalReads();
   readonly #steps = new EvenSample<SumStep>(MAX_STEPS);
 
   begin(operation: HistoryOperation): void {
+    this.#readers.begin(operation);
     if (operation.f !== 'add') return;
     this.#open.add(operation);
     this.#isChanged ||= operation.asked !== 0;
@@ -33,6 +36,7 @@ export class CounterJudge implements Judge {
 
   end(operation: HistoryOperation): void {
     const { f, process, asked, outcome, completion, isFinal } = operation;
+    this.#readers.end(operation);
     if (f === 'add' && outcome !== 'info') this.#open.delete(operation);
     if (outcome !== 'ok' || !completion) return;
     if (f === 'add') this.#sum += Number(asked);
@@ -67,6 +71,7 @@ export class CounterJudge implements Judge {
       findings: [
         sums ? wrong : undecided('undecided', TOO_MANY_SUMS),
         ...(this.#isChanged ? [] : [nothing]),
+        this.#readers.unanswered(nodes),
       ],
       success: this.#describeRight(nodes),
       figures: { acceptable: sums ?? [], 'final-reads': reads, expected },
@@ -91,9 +96,10 @@ export class CounterJudge implements Judge {
   #describeRight(nodes: AskedNodes): string {
     const reads = this.#finalReads;
     if (reads.length === 0) return 'Nobody has read the sum in the end';
-    const names = new Set(reads.map(({ process }) => nodes.nameOf(process)));
-    const sums = new Set(reads.map(({ value }) => stringifyExact(value)));
-    return `In the end, ${partOfNodes(names.size, nodes)} knew the sum of all adds: ${[...sums].join(' or ')}`;
+    const sums = [...new Set(reads.map(({ value }) => stringifyExact(value)))].join(' or ');
+    const { sentence } = this.#readers.unanswered(nodes);
+    if (sentence) return `${sentence}. All that succeeded had the sum of all adds: ${sums}`;
+    return `In the end, ${partOfNodes(this.#readers.nodeCount(nodes), nodes)} knew the sum of all adds: ${sums}`;
   }
 }
 

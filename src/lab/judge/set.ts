@@ -1,4 +1,5 @@
 import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { FinalReads } from './final-reads.ts';
 import { Suspicion, undecided } from './finding.ts';
 import type { HistoryOperation } from './history/operations.ts';
 import { jsonKey } from '../../node/wire/canonical-json.ts';
@@ -48,11 +49,7 @@ export class SetJudge implements Judge {
   readonly #elements = new Map<unknown, Element>();
   readonly #repeated: Oddities = new Map();
   readonly #invented: Oddities = new Map();
-  /** Processes with a successful read, and those with a final read. */
-  readonly #answered = new Set<number>();
-  readonly #finalReaders: number[] = [];
-  /** Processes whose final read succeeded. */
-  readonly #finallyAnswered = new Set<number>();
+  readonly #finalReads = new FinalReads();
   #finalReadsBeganAt = Infinity;
   #readCount = 0;
 
@@ -61,20 +58,22 @@ export class SetJudge implements Judge {
     this.#adding = adding;
   }
 
-  begin({ f, asked, isFinal, process, invoked }: HistoryOperation): void {
+  begin(operation: HistoryOperation): void {
+    const { f, asked, isFinal, invoked } = operation;
+    this.#finalReads.begin(operation);
     if (f === this.#adding) {
       const key = jsonKey(asked);
       if (!this.#elements.has(key)) {
         this.#elements.set(key, { value: asked, lastRead: 0, lackedBy: [] });
       }
     } else if (isFinal) {
-      this.#finalReaders.push(process);
       this.#finalReadsBeganAt = Math.min(this.#finalReadsBeganAt, invoked.index);
     }
   }
 
   end(operation: HistoryOperation): void {
     const { f, asked, outcome, completion } = operation;
+    this.#finalReads.end(operation);
     if (outcome !== 'ok' || !completion) return;
     if (f !== this.#adding) return this.#read(operation, completion.value as Iterable<unknown>);
     const element = this.#elements.get(jsonKey(asked));
@@ -103,7 +102,7 @@ export class SetJudge implements Judge {
         odd('repeated', 'Reads returned values more than once.', this.#repeated),
         odd('invented', 'Reads returned values that nobody had added.', this.#invented),
         hidden(stable),
-        this.#mute(),
+        ...(this.#readCount > 0 ? [this.#finalReads.unanswered(nodes)] : []), // else no read has succeeded at all
       ],
       success: this.#describeSuccess(stable.length, hiddenCount, nodes),
       figures: {
@@ -127,7 +126,7 @@ export class SetJudge implements Judge {
   #areSomewhere(values: readonly Element[], nodes: AskedNodes): boolean {
     const nodesOf = (processes: Iterable<number>) =>
       new Set([...processes].map((one) => nodes.nameOf(one))).size;
-    const readers = nodesOf(this.#finallyAnswered);
+    const readers = this.#finalReads.nodeCount(nodes);
     return values.every(({ lackedBy }) => lackedBy.length > 0 && nodesOf(lackedBy) < readers);
   }
 
@@ -136,18 +135,19 @@ export class SetJudge implements Judge {
       return `In the end, all ${stable} values were known, but ${hiddenCount} of them not at all nodes`;
     }
     const rest = this.#elements.size - stable;
-    const others = rest > 0 ? `; ${rest} that were never acknowledged did not` : '';
-    const readers = new Set([...this.#finallyAnswered].map((one) => nodes.nameOf(one)));
+    const { sentence } = this.#finalReads.unanswered(nodes);
+    if (sentence) return `${sentence}. No read showed that one of ${stable + rest} values was lost`;
+    const readers = this.#finalReads.nodeCount(nodes);
     // Maelstrom's histories do not always say which reads are the last.
-    const end =
-      readers.size === 0 ? 'were read in the end' : `reached ${partOfNodes(readers.size, nodes)}`;
-    return `All ${stable} values ${end}${others}`;
+    if (readers === 0) {
+      return `All ${stable} values were read in the end${rest > 0 ? `; ${rest} others never were` : ''}`;
+    }
+    const others = rest > 0 ? `; ${rest} that were never acknowledged did not` : '';
+    return `All ${stable} values reached ${partOfNodes(readers, nodes)}${others}`;
   }
 
   #read({ process, invoked, isFinal, completion }: HistoryOperation, values: Iterable<unknown>) {
     const read = ++this.#readCount;
-    this.#answered.add(process);
-    if (isFinal) this.#finallyAnswered.add(process);
     const invented = new Set<unknown>();
     for (const value of values) {
       const key = jsonKey(value);
@@ -169,22 +169,6 @@ export class SetJudge implements Judge {
         if (isFinal && isKnown) element.lackedBy.push(process);
       }
     }
-  }
-
-  /**
-   * Every worker reads once in the end, so there are as many workers as final reads. The processes
-   * of one worker differ by multiples of that number.
-   */
-  #mute(): Suspicion {
-    const mute = overlooked('mute', 'Some clients have never had a read answered.');
-    // If no node answered, another finding says so.
-    if (this.#answered.size === 0) return mute;
-    const workers = this.#finalReaders.length;
-    const heard = new Set([...this.#answered].map((process) => process % workers));
-    for (const process of this.#finalReaders) {
-      if (!heard.has(process % workers)) mute.add({ process });
-    }
-    return mute;
   }
 }
 

@@ -59,6 +59,44 @@ describe('what comes of a test, in a sentence', () => {
     expect(tellResults(results).text).toBe(text);
   });
 
+  it.each([
+    [
+      'g-set',
+      [1, 2],
+      'Final reads succeeded at only 1 of 3 nodes. No read showed that one of 1 values was lost',
+    ],
+    ['g-set', [0, 1, 2], 'No final read succeeded. No read showed that one of 1 values was lost'],
+    [
+      'g-counter',
+      [2],
+      'Final reads succeeded at only 2 of 3 nodes. All that succeeded had the sum of all adds: 7',
+    ],
+  ])('should say of a %s that the final reads of %j failed', (workload, silent, text) => {
+    const value = workload === 'g-set' ? [7] : 7;
+    const steps = [0, 1, 2].flatMap((process) => [{ process, f: 'read', value }]);
+    const finals = steps.map((one) => ({ ...one, 'final?': true }));
+    const events = [{ process: 0, f: 'add', value: 7 }, ...steps, ...finals]
+      .flatMap((one) => [
+        { ...one, type: 'invoke' },
+        { ...one, type: 'final?' in one && silent.includes(one.process) ? 'fail' : 'ok' },
+      ])
+      .map((event, index) => ({ ...event, index, time: index }));
+    const results = judgeHistory(workload, events as never, {}, nodes);
+    expect([results['valid?'], results['strictly-valid?']]).toEqual([true, false]);
+    expect(tellResults(results).text).toBe(text);
+  });
+
+  it('should tell a message that polls return elsewhere from one that is stored twice', () => {
+    const shifted = readRecorded('kafka', 'sound').map((event) => {
+      if (event.f !== 'send' || event.type !== 'ok') return event;
+      const [[f, key, [offset, message]]] = event.value as [[string, string, [number, number]]];
+      return { ...event, value: [[f, key, [offset + 1000, message]]] };
+    });
+    expect(tellResults(judgeHistory('kafka', shifted, {}, nodes)).text).toMatch(
+      /^Message \d+ of log \d+ was acknowledged at offset 100(\d), and polled at \1$/,
+    );
+  });
+
   it('should be no success where a counter was asked to add nothing', () => {
     const reads = readRecorded('g-counter', 'sound').filter(({ f }) => f === 'read');
     const results = judgeHistory(

@@ -1,4 +1,4 @@
-import { jsonKey } from '../../../../node/wire/canonical-json.ts';
+import { isSameJson, jsonKey } from '../../../../node/wire/canonical-json.ts';
 import { quote } from '../../../../node/wire/quote.ts';
 import { groupBy } from '../../../group-by.ts';
 import type { Suspicion } from '../../../judge/finding.ts';
@@ -65,7 +65,11 @@ export function lostUpdates(all: readonly Overwriting[]): Suspicion {
   if (!all.some(({ read }) => read)) {
     finding.problem = 'Nodes wrote over what others had written, and had not read it.';
   }
-  for (const one of all) finding.add({ why: [describeOverwriting(one)] });
+  // A write over the very value that was read shows no loss to the reader.
+  const isTelling = ({ lost, read }: Overwriting) =>
+    !isSameJson(read?.reply.value, writtenBy(lost)?.value);
+  const inOrder = all.toSorted((one, other) => Number(isTelling(other)) - Number(isTelling(one)));
+  for (const one of inOrder) finding.add({ why: [describeOverwriting(one)] });
   return finding;
 }
 

@@ -51,7 +51,7 @@ export function findVainRequests({ calls }: CallReader): Finding[] {
     const [first] = absent;
     if (first && !isThere && absent.length >= MANY_REFUSALS) {
       const { service, request } = first;
-      const what = `${service} refused ${quote(request)} ${absent.length} times, for there is no such key`;
+      const what = `${service} refused ${absent.length} requests such as ${quote(request)}, for there is no such key`;
       const why = `${what}: write it first, or add "create_if_not_exists": true`;
       missing.add({ why: [why] }, why);
     }

@@ -166,7 +166,9 @@ it('should notice a cas that is tried again as it was', () => {
 it('should notice nodes that ask without end for a cas of a key that does not exist', () => {
   const lines = Array.from({ length: 12 }, () => 'n0 cas 0 1');
   expect(vainIn(lines)).toEqual([
-    expect.stringMatching(/ 12 times, for there is no such key: write it first, or add "create/),
+    expect.stringMatching(
+      / 12 requests such as .*, for there is no such key: write it first, or add "create/,
+    ),
   ]);
   expect(vainIn([...lines, 'n1 write 0'])).toEqual([]);
 });
