@@ -104,7 +104,7 @@ export function findingsInShort(
   const rows = findingRows(results, nameOf, isStrict);
   const { finding } = tellResults(results, isStrict);
   const told = rows.find(([type]) => type === finding) ?? rows[0];
-  const others = [...new Set(rows.filter((row) => row !== told).map(([type]) => type))];
+  const others = [...new Set(rows.map(([type]) => type))].filter((type) => type !== told?.[0]);
   if (!told || others.length === 0) return rows;
   const rest = others.length - MAX_NAMED;
   const named = rest > 1 ? [...others.slice(0, MAX_NAMED), `${rest} more`] : others;

@@ -10,7 +10,6 @@ import {
   describeUnheeded,
   lostUpdates,
   nameOfKey,
-  type Overwriting,
   overwritingsIn,
   writtenBy,
 } from './calls-on-keys.ts';
@@ -79,17 +78,29 @@ class CountedKey {
     const own = adds.filter(({ node }) => this.writers.has(node));
     const [least, most] = rangeOf(own);
     if (this.value > most) return [this.#addedTwice(own)];
-    return this.value < least ? [this.#overwritten(own), this.#unheeded(own)] : [];
+    return this.value < least ? [this.#overwritten(), this.#unheeded(own)] : [];
   }
 
-  /** Nodes read a sum, added a client's number, and wrote that when the sum was another. */
-  #overwritten(adds: readonly ServedRequest[]): Finding {
-    const deltas = new Set(adds.map(({ body }) => body.delta));
-    const isAdd = ({ call, lost, read }: Overwriting) => {
-      const by = Number(call.request.value) - Number(read?.reply.value ?? 0);
-      return (read && deltas.has(by)) || call.node !== lost.node;
+  /** Nodes wrote over a sum that they had not seen. One that knows its own sum by heart loses nothing by writing over that. */
+  #overwritten(): Finding {
+    const all = overwritingsIn(this.#calls);
+    const areAllRead = this.#calls.every((_, nth) => this.#addsToRead(nth));
+    return lostUpdates(
+      all.filter(({ call, lost, read }) => call.node !== lost.node || (areAllRead && read)),
+    );
+  }
+
+  /** Whether a call, if it writes for an add, writes that add's number on top of what was read for it. */
+  #addsToRead(nth: number): boolean {
+    const { node, request, during } = this.#calls[nth] as ServiceCall;
+    const adds = during.filter(({ body }) => body.type === 'add');
+    if (request.type !== 'write' || adds.length === 0) return true;
+    const isBase = (read: ServiceCall, at: number) => {
+      if (at >= nth || read.node !== node || read.request.type !== 'read') return false;
+      const by = Number(request.value) - Number(read.reply.value ?? 0);
+      return adds.some((add) => add.body.delta === by && read.during.includes(add));
     };
-    return lostUpdates(overwritingsIn(this.#calls).filter(isAdd));
+    return this.#calls.findLastIndex(isBase) !== -1;
   }
 
   #unheeded(adds: readonly ServedRequest[]): Finding {

@@ -123,6 +123,23 @@ it('should notice a cas that was refused, and not tried again, where the sum is 
   ]);
 });
 
+it('should blame a node for writing over its own sum only if all its sums come from reads', () => {
+  const both = ['c1 asks n0', 'c3 asks n0', 'n0 read', 'n0 read', 'n0 write 2', 'n0 write 2'];
+  const end = (sum: number) => [
+    'n0 answers c1',
+    'n0 answers c3',
+    ...reading('k'),
+    `n0 answers c2 ${sum}`,
+  ];
+  expect(sumIn([...both, ...end(2)], add(2), 2)).toEqual([
+    'n0 read nothing in key "k" of lin-kv, and wrote 2 when it had made it 2',
+  ]);
+  // It has its sum in memory, forgets every second add, and reads for a client meanwhile.
+  const byHeart = ['c1 asks n0', 'n0 write 2', 'n0 answers c1', ...reading('k'), 'n0 answers c2 2'];
+  const more = ['c1 asks n0', 'n0 write 2', 'c3 asks n0', 'n0 write 4'];
+  expect(sumIn([...byHeart, ...more, ...end(4)], add(2), 4)).toEqual([]);
+});
+
 it('should name the key that a reader leaves out', () => {
   const lines = [
     'c1 asks n0',
