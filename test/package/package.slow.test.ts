@@ -118,7 +118,9 @@ describe('the package, once it is installed', () => {
       expect(links.filter((path) => !held.includes(path))).toEqual([]);
     }
     const sources = held.filter((file) => /\.tsx?$/.test(file) && !file.endsWith('.d.ts'));
-    expect(sources.filter((file) => !/^(dist\/templates|machines)\//.test(file))).toEqual([]);
+    const isExample = /^(dist\/templates|machines|test\/examples)\//;
+    const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')); // texts link to a few more
+    expect(sources.filter((file) => !isExample.test(file) && !files.includes(file))).toEqual([]);
     expect(held.filter((file) => /commands.*\.d\.ts$/.test(file))).toEqual([]);
     const tarball = readdirSync(installed).find((file) => file.endsWith('.tgz'));
     expect(statSync(join(installed, tarball as string)).size).toBeLessThan(2_000_000);

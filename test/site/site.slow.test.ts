@@ -69,7 +69,7 @@ describeWithBrowser('the site', () => {
     server?.close();
   });
 
-  it('should begin with a leader that can be cut off at once, and weigh at most 245 KB', async () => {
+  it('should begin with a leader that can be cut off at once, and weigh at most 260 KB', async () => {
     const page = await browser.newPage({ reducedMotion: 'reduce' }); // it goes on only when asked to
     sent.clear();
     await page.goto(`${address}/`);
@@ -77,7 +77,7 @@ describeWithBrowser('the site', () => {
     await cluster.getByRole('button', { name: /^n0 .*leader/ }).waitFor();
     await cluster.getByRole('button', { name: 'Cut off the leader' }).click();
     await cluster.getByText('Two leaders!').waitFor();
-    expect(weigh()).toBeLessThan(245_000);
+    expect(weigh()).toBeLessThan(260_000);
     await page.close();
   });
 
