@@ -2,7 +2,7 @@ import type { Behaviour } from './behaviour.ts';
 import type { SearchedNode } from './searched-node.ts';
 
 /** Number of recent states among which the one with the longest way is taken. */
-const LAST_STATES = 1000;
+const LAST_STATES = 20;
 /** A number that grows so often, and never falls, is taken for a counter. */
 const MIN_GROWTHS = 3;
 
