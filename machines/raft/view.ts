@@ -37,7 +37,8 @@ export const view: View<RaftState> = {
       case 'request_vote':
         return `${body.preVote ? 'pre-vote' : 'vote'}? term ${body.term}`;
       case 'vote':
-        return body.voteGranted ? 'yes' : describeRefusal(body, sender, receiver);
+        if (!body.voteGranted) return describeRefusal(body, sender, receiver);
+        return body.preVote ? 'pre-vote: yes' : 'yes';
       case 'append_entries':
         return describeEntries(body.entries as Entry[]);
       case 'appended':

@@ -18,6 +18,9 @@ export function describeStep(frame: Frame, before: Frame | undefined): string {
   const what = beginningOf(frame, choice);
   const isDelivery = verb === 'deliver' && effects.some(({ type }) => type === 'arrived');
   const isVain = isDelivery && isAsBefore(frame, before);
+  const sentCount = told.filter(({ type }) => type === 'sent').length;
+  if (consequences.length === 0 && sentCount > 0)
+    return `${what}, and ${sentCount} more ${sentCount === 1 ? 'is' : 'are'} sent.`;
   if (consequences.length === 0) return `${what}${isVain ? ', which changes nothing' : ''}.`;
   return `${what}: ${consequences.join('; ')}.`;
 }

@@ -290,7 +290,7 @@ describeInChromium('the page on which one is the network', () => {
     for (const candidate of ['n1', 'n2']) {
       await pick(candidate, 'Fire its timer');
       for (const voter of ['n3', 'n4']) await deliver('pre-vote? term 1', candidate, voter);
-      for (const voter of ['n3', 'n4']) await deliver('yes', voter, candidate);
+      for (const voter of ['n3', 'n4']) await deliver('pre-vote: yes', voter, candidate);
     }
     await deliver('vote? term 1', 'n1', 'n3');
     await deliver('vote? term 1', 'n2', 'n4');

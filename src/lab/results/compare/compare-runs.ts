@@ -55,12 +55,26 @@ export function compareRuns(
   const options = differingOptions(runs);
   const before = parting && lastReceived(runs[0], parting.common, senderIn(next));
   return {
-    told: tellParting(next, options, before),
+    told: tellParting(next, options, before, [
+      isIn(compared[1], next[0]),
+      isIn(compared[0], next[1]),
+    ]),
     options,
     runs: compared,
     ...(parting && { partedAt: Math.min(...next.flatMap((event) => event?.at ?? [])) }),
     others: [],
   };
+}
+
+/** Whether a run has a message of the same type, on the same way, and at the same time. */
+function isIn({ messages }: ComparedRun, event: JournalEvent | undefined): boolean {
+  return messages.some(
+    ({ src, dest, type, sentAt, arrivedAt }) =>
+      src === event?.src &&
+      dest === event.dest &&
+      type === event.name &&
+      (event.type === 'send' ? sentAt === event.at : arrivedAt.includes(event.at)),
+  );
 }
 
 /** Who sends the first message that only one run has; nobody if that may be either of two. */

@@ -9,15 +9,17 @@ type Next = readonly (JournalEvent | undefined)[];
  *
  * @param next what comes next in each, if anything does
  * @param before the last message that the sender had received, in both runs
+ * @param isInOther for each, whether the other run has it, too, a little later in the same instant
  */
 export function tellParting(
   next: Next,
   options: Comparison['options'],
   before: JournalEvent | undefined,
+  isInOther: readonly boolean[] = [],
 ): string[] {
   const differing = options.map(([name, one, other]) => `${name} (${one} in A, ${other} in B)`);
   return [
-    tellNext(next),
+    tellNext(next, isInOther),
     ...(before
       ? [
           `The last message to ${before.dest} is still the same: ${before.name} from ${before.src}, at ${inSeconds(before.at)}.`,
@@ -27,7 +29,7 @@ export function tellParting(
   ];
 }
 
-function tellNext([a, b]: Next): string {
+function tellNext([a, b]: Next, isInOther: readonly boolean[]): string {
   if (!a && !b) return 'Both runs are the same, message for message.';
   const same = `Both runs are the same until ${inSeconds(Math.min(a?.at ?? Infinity, b?.at ?? Infinity))}.`;
   if (!a || !b) return `${same} There ${a ? 'B' : 'A'} ends, and ${a ? 'A' : 'B'} goes on.`;
@@ -35,7 +37,11 @@ function tellNext([a, b]: Next): string {
     (part) => a[part] === b[part],
   );
   if (isSameWay && a.type === 'send') {
-    return `${same} Then ${a.src} sends ${a.dest} another ${a.name} in B than in A.`;
+    return `${same} Then the ${a.name} that ${a.src} sends ${a.dest} differs.`;
+  }
+  if (a.at === b.at && isInOther[0] !== isInOther[1]) {
+    const [only, side, other] = isInOther[0] ? [b, 'B', 'A'] : [a, 'A', 'B'];
+    return `${same} Then ${tellEvent(only)} in ${side}, and not in ${other}.`;
   }
   if (a.at === b.at) return `${same} Then ${tellEvent(a)} in A; in B, ${tellEvent(b)}.`;
   const [[first, side], [second, other]] =

@@ -79,7 +79,7 @@ function beginOf(picture: TitledPicture['picture']): number | undefined {
 
 /** What tells a picture from others of the same finding. */
 function nameOf({ key, log, value }: Evidence, picture: Picture | WayPicture): string {
-  if (picture.kind === 'way') return JSON.stringify(value);
+  if (picture.kind === 'way') return `value ${JSON.stringify(value)}`;
   if (picture.kind === 'log') {
     const wrong = picture.rows.flatMap(({ isWrong, message }) => (isWrong ? message : []));
     return `log ${log}: ${wrong.join(', ')}`;

@@ -26,7 +26,9 @@ export function ComparisonPage({ data }: { data: Comparison }) {
   const { told, runs, partedAt, others } = data;
   const [view, setView] = useState(() => viewBefore(data));
   const kinds = useMemo(() => runs.flatMap((run) => run.messages.map(({ type }) => type)), [runs]);
-  const hasClients = runs.some(({ next }) => next && [next.src, next.dest].some(isClientName));
+  const clients = runs
+    .flatMap(({ next }) => (next ? [next.src, next.dest] : []))
+    .filter(isClientName);
   return (
     <>
       <header>
@@ -55,7 +57,7 @@ export function ComparisonPage({ data }: { data: Comparison }) {
             name={names[index] as string}
             run={run}
             kinds={kinds}
-            hasClients={hasClients}
+            clients={clients}
             partedAt={partedAt}
             view={view}
             onView={setView}
@@ -85,11 +87,23 @@ function viewBefore({ runs, partedAt = 0 }: Comparison): TimeRange {
   return { from: at - length, to: last + AFTERWARDS * length };
 }
 
+/** Members of up to so many characters are shown whole. */
+const SHORT_MEMBER = 40;
+
+function differingParts(a: Record<string, unknown>, b: Record<string, unknown>) {
+  return [...new Set([...Object.keys(a), ...Object.keys(b)])].flatMap((path) => {
+    const [was, is] = [a[path], b[path]];
+    const changes = changesBetween({ [path]: was }, { [path]: is });
+    const isShort = [was, is].every((one) => (JSON.stringify(one) ?? '').length <= SHORT_MEMBER);
+    return isShort && changes.length > 0 ? [{ path, was, is }] : changes;
+  });
+}
+
 /** The parts of the message in which the runs differ, if both send it on the same way. */
 function Difference({ runs }: Pick<Comparison, 'runs'>) {
   const [a, b] = runs.map(({ next }) => next);
   if (!a || !b || a.src !== b.src || a.dest !== b.dest) return null;
-  const changes = changesBetween(JSON.parse(a.body), JSON.parse(b.body));
+  const changes = differingParts(JSON.parse(a.body), JSON.parse(b.body));
   if (changes.length === 0) return null;
   return (
     <table class="difference">
@@ -123,22 +137,28 @@ interface SideProps {
   run: ComparedRun;
   /** The types of messages of both runs, so that each has one colour. */
   kinds: readonly string[];
-  /** Whether clients have lanes: in both pictures or in neither, so that these can be compared. */
-  hasClients: boolean;
+  /** The clients that the headline names. If there are any, both pictures have the lanes of all clients. */
+  clients: readonly string[];
   partedAt: number | undefined;
   view: TimeRange;
   onView: (view: TimeRange) => void;
 }
 
 /** What came of a run, and its messages around the moment at which it leaves the other. */
-function Side({ name, run, kinds, hasClients, partedAt, view, onView }: SideProps) {
+function Side({ name, run, kinds, clients, partedAt, view, onView }: SideProps) {
   const { startedAt, address, verdict, told, nodes, messages, faults, next } = run;
   const { table, lanes, bands, differing } = useMemo(() => {
     const seen = readMessages(messages, kinds);
     const found = seen.list.find(({ id }) => id === next?.id);
     return {
       table: seen,
-      lanes: arrangeLanes(seen, nodes, hasClients),
+      // A lane is called after its first name.
+      lanes: arrangeLanes(seen, nodes, clients.length > 0).map((lane) => ({
+        ...lane,
+        names: lane.names.toSorted(
+          (a, b) => Number(clients.includes(b)) - Number(clients.includes(a)),
+        ),
+      })),
       bands: bandsOf(faults, true),
       differing: found,
     };

@@ -14,7 +14,7 @@ export function messageAt(
 ): SeenMessage | undefined {
   let nearest: SeenMessage | undefined;
   let least = REACH;
-  const [from, to] = [projection.timeAt(x - 2 * REACH), projection.timeAt(x + REACH)];
+  const [from, to] = [projection.earliestAt(x - 2 * REACH), projection.timeAt(x + REACH)];
   for (const message of table.during(from, to)) {
     if (!shows(message)) continue;
     for (const line of projection.linesOf(message)) {

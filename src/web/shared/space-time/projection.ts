@@ -79,6 +79,11 @@ export class Projection {
     return this.#yOf.get(name);
   }
 
+  /** The earliest time of a message whose line may reach a place: fanned ones are drawn later than they happened. */
+  earliestAt(x: number): Seconds {
+    return this.#fanned.size > 0 ? -Infinity : this.timeAt(x);
+  }
+
   /** The lines of a message, one for each copy that arrived; none when one of its ends has no lane. */
   linesOf(message: SeenMessage): Segment[] {
     return this.#fanned.get(message) ?? this.#linesFrom(this.xOf(message.sentAt), message);

@@ -52,6 +52,8 @@ it('should draw what happens in one moment in the order of causes', () => {
   const fan = new Projection(all, { from: 0, to: 2 }, 200, { fanned: way });
   const xs = way.flatMap((message) => fan.linesOf(message).flatMap(({ x1, x2 }) => [x1, x2]));
   expect(xs).toEqual([100, 114, 114, 128, 128, 142]);
+  const between = ((fan.yOf('n1') as number) + (fan.yOf('n3') as number)) / 2;
+  expect(messageAt(hops, fan, () => true, 135, between)).toBe(way[2]);
 });
 
 it('should turn moments into pixels and back', () => {

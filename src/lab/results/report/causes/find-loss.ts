@@ -199,9 +199,11 @@ function whyForgotten({ known, nodes, schedule, readAt }: Seen): string[] {
     const isOne = group.length === 1;
     const isAll = !isOne && group.length === nodes.length;
     const who = isAll ? `all ${nodes.length} nodes` : listed(group.map(({ node }) => node));
-    const returned = `${isOne ? 'returns' : 'return'} it no more`;
+    const returned = `${isOne ? 'does' : 'do'} not return it`;
     const fate = killed ? `${isOne ? 'was' : 'were'} killed at ${killed}` : returned;
     return `${who} had it, and ${fate}`;
   });
-  return fates.length === 0 ? [] : [`Value ${text} was forgotten: ${fates.join('; ')}`];
+  // Without a kill, the record does not tell a node that has forgotten a value from one that leaves it out of its replies.
+  const what = ends.every(({ killed }) => killed) ? 'was forgotten' : 'did arrive';
+  return fates.length === 0 ? [] : [`Value ${text} ${what}: ${fates.join('; ')}`];
 }
