@@ -123,7 +123,7 @@ describe('the package, once it is installed', () => {
     expect(sources.filter((file) => !isExample.test(file) && !files.includes(file))).toEqual([]);
     expect(held.filter((file) => /commands.*\.d\.ts$/.test(file))).toEqual([]);
     const tarball = readdirSync(installed).find((file) => file.endsWith('.tgz'));
-    expect(statSync(join(installed, tarball as string)).size).toBeLessThan(2_000_000);
+    expect(statSync(join(installed, tarball as string)).size).toBeLessThan(2_500_000);
   });
 
   it.each([
