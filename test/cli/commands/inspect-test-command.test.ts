@@ -68,7 +68,7 @@ describe('lab test --inspect', () => {
   });
 
   it('should credit each reply to the request that it answers', async () => {
-    const test = `test -w broadcast --bin ${broadcastBin} --node-count 3 --simulate --time-limit 2`;
+    const test = `test -w broadcast --bin ${broadcastBin} --node-count 3 --simulate --time-limit 2 --rate 20 --seed 1`;
     expect((await run(`${test} --inspect=ws://127.0.0.1:9`)).status).toBe(0);
     const replies = storedRecords(folder).records.flatMap(({ sessionId, event, sent = [] }) =>
       sent

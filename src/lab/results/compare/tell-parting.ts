@@ -31,7 +31,11 @@ export function tellParting(
 
 function tellNext([a, b]: Next, isInOther: readonly boolean[]): string {
   if (!a && !b) return 'Both runs are the same, message for message.';
-  const same = `Both runs are the same until ${inSeconds(Math.min(a?.at ?? Infinity, b?.at ?? Infinity))}.`;
+  const until = Math.min(a?.at ?? Infinity, b?.at ?? Infinity);
+  const same =
+    until < 0
+      ? 'The runs part before the load begins.'
+      : `Both runs are the same until ${inSeconds(until)}.`;
   if (!a || !b) return `${same} There ${a ? 'B' : 'A'} ends, and ${a ? 'A' : 'B'} goes on.`;
   const isSameWay = (['type', 'at', 'src', 'dest', 'name'] as const).every(
     (part) => a[part] === b[part],
