@@ -10,8 +10,9 @@ import { alternate, median, medianRatio, printTable } from '../parts/compare.mjs
 import { endAll, startEtcd, startOurs } from './clusters.mjs';
 import { grow } from './grow.mjs';
 
-const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 5);
-const SECONDS = Number(process.env.BENCH_SECONDS ?? 3);
+// Many short rounds, as the speed of a shared machine changes within seconds.
+const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 15);
+const SECONDS = Number(process.env.BENCH_SECONDS ?? 1);
 const KEYS = (process.env.BENCH_KEYS ?? '100,100000').split(',').map(Number);
 const SIZES = (process.env.BENCH_SIZES ?? '1,3').split(',').map(Number);
 const CLIENTS = [1, 64];
