@@ -1,5 +1,5 @@
 import { join, parse, relative } from 'node:path';
-import { builtinModules, type Bundle, bundle, sourceMapOptions } from './bundle.ts';
+import { builtinModules, type Bundle, bundle, importsKit, sourceMapOptions } from './bundle.ts';
 import { MARKER } from '../node-file.ts';
 import { packageFolder } from '../../package-folder.ts';
 
@@ -16,19 +16,16 @@ type Purpose =
  * @throws UsageError when the module cannot be bundled, with the place where that shows
  */
 export async function bundleNode(file: string, purpose: Purpose): Promise<Bundle> {
-  const bundling = {
+  const made = await bundle(file, {
+    // A machine that takes no messages is run as durable actors, and needs their code.
+    entry: (await importsKit(file)) ? nodeEntry(file) : actorsEntry(file),
     output: {
       format: 'iife',
       postBanner: `#!/usr/bin/env node\n${MARKER} ${relative('', file)}`,
       ...(purpose === 'run' ? { minify: true } : sourceMapOptions),
     },
     plugins: [builtinModules()],
-  } as const;
-  let made = await bundle(file, { ...bundling, entry: nodeEntry(file) });
-  if (!made.importsPackage) {
-    // A machine that takes no messages is run as durable actors, and needs their code.
-    made = await bundle(file, { ...bundling, entry: actorsEntry(file), isSilent: true });
-  }
+  });
   return purpose === 'run' ? { ...made, code: toAscii(made.code) } : made;
 }
 

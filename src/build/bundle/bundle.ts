@@ -13,8 +13,6 @@ export interface Bundle {
   code: string;
   /** The source map, as JSON. */
   map?: string;
-  /** Whether the user's code imports this package. Code that does not is run as durable actors. */
-  importsPackage: boolean;
 }
 
 /** How a module is bundled. */
@@ -23,8 +21,6 @@ interface Bundling {
   entry?: string;
   output: OutputOptions;
   plugins?: readonly Plugin[];
-  /** Suppresses warnings, as they were printed before. */
-  isSilent?: boolean;
 }
 
 export const ADVICE_ON_EXPORT =
@@ -41,6 +37,11 @@ const define = {
 /** The id of the entry module whose code is given as text. */
 const ENTRY = '\0entry';
 
+/** Imports that work wherever a module lies: of this package, and of its dependencies. */
+const PROVIDED = /^(maelstate|xstate|typebox)(\/|$)/;
+/** The entries of this package that nodes and workloads are made of. */
+const KIT = /^maelstate(?:\/(fast|gossip|raft|workload))?$/;
+
 /**
  * Bundles a user's module, TypeScript or JavaScript, with all its imports into one script. Imports of this package
  * work wherever the module lies.
@@ -49,40 +50,53 @@ const ENTRY = '\0entry';
  */
 export async function bundle(
   file: string,
-  { entry, plugins = [], output: outputOptions, isSilent = false }: Bundling,
+  { entry, plugins = [], output: outputOptions }: Bundling,
 ): Promise<Bundle> {
   refuseFolder(file);
   if (!existsSync(file)) throw new UsageError(`${file} does not exist`);
   const { rolldown } = await import('rolldown'); // a large binary: only now
   const problems: string[] = [];
-  let importsPackage = false;
   const built = await rolldown({
     input: entry === undefined ? file : ENTRY,
     cwd: dirname(file),
     platform: 'node',
     transform: { define },
     checks: { bundlerTimings: false, pluginTimings: false }, // a slow machine is no fault of the module
-    plugins: [
-      entryModule(entry),
-      ...plugins,
-      ownPlaces,
-      ownPackages(() => (importsPackage = true)),
-    ],
+    plugins: [entryModule(entry), ...plugins, ownPlaces, ownPackages],
     onLog: (_, log) => {
       if (log.code === 'UNRESOLVED_IMPORT') problems.push(describe(log));
-      else if (!isSilent) process.stderr.write(`${describe(log)}\n`);
+      else process.stderr.write(`${describe(log)}\n`);
     },
   });
   try {
     const { output } = await built.generate({ codeSplitting: false, ...outputOptions });
     if (problems.length > 0) throw new UsageError(explain(file, problems));
     const [{ code, map }] = output;
-    return { code, ...(map && { map: map.toString() }), importsPackage };
+    return { code, ...(map && { map: map.toString() }) };
   } catch (error) {
     throw problemOf(file, error as Error);
   } finally {
     await built.close();
   }
+}
+
+/** Whether a module, or one that it imports, imports the kit. Its errors are left to `bundle`. */
+export async function importsKit(file: string): Promise<boolean> {
+  const { rolldown } = await import('rolldown');
+  let isFound = false;
+  const built = await rolldown({
+    input: file,
+    cwd: dirname(file),
+    platform: 'node',
+    logLevel: 'silent',
+    external(id) {
+      isFound ||= KIT.test(id);
+      return isFound || PROVIDED.test(id);
+    },
+  });
+  await built.generate().catch(() => {});
+  await built.close();
+  return isFound;
 }
 
 /** Source maps without the sources: those are read from their files when an error is printed. */
@@ -93,32 +107,26 @@ export const sourceMapOptions: OutputOptions = {
 };
 
 function entryModule(text: string | undefined): Plugin {
+  const filter = { id: new RegExp(`^${ENTRY}$`) };
   return {
     name: 'entry',
-    resolveId: (id) => (id === ENTRY ? id : undefined),
-    load: (id) => (id === ENTRY ? text : undefined),
+    resolveId: { filter, handler: (id) => id },
+    load: { filter, handler: () => text },
   };
 }
 
-/**
- * Resolves imports of this package and its dependencies, wherever the module lies; calls back for each import of this
- * package.
- */
-function ownPackages(onImport: () => void): Plugin {
-  return {
-    name: 'own-packages',
-    async resolveId(id, importer) {
-      const own = /^maelstate(?:\/(fast|gossip|raft|workload))?$/.exec(id);
-      if (own) {
-        onImport();
-        return join(packageFolder, `dist/for-bundles/${own[1] ?? 'index'}.js`);
-      }
-      if (!/^(maelstate|xstate|typebox)(\/|$)/.test(id)) return undefined;
+const ownPackages: Plugin = {
+  name: 'own-packages',
+  resolveId: {
+    filter: { id: PROVIDED },
+    async handler(id, importer) {
+      const own = KIT.exec(id);
+      if (own) return join(packageFolder, `dist/for-bundles/${own[1] ?? 'index'}.js`);
       const found = await this.resolve(id, importer, { skipSelf: true });
       return found ?? this.resolve(id, join(packageFolder, 'package.json'), { skipSelf: true });
     },
-  };
-}
+  },
+};
 
 function problemOf(file: string, error: Error): UsageError {
   if (error instanceof UsageError) return error;
@@ -149,13 +157,16 @@ const PREFIX = '\0node:';
 export function builtinModules(): Plugin {
   return {
     name: 'builtin-modules',
-    resolveId(id) {
-      return isBuiltin(id) ? `${PREFIX}${id.replace(/^node:/, '')}` : undefined;
+    resolveId: {
+      filter: { id: /^[^./]/ },
+      handler: (id) => (isBuiltin(id) ? `${PREFIX}${id.replace(/^node:/, '')}` : undefined),
     },
-    load(id) {
-      if (!id.startsWith(PREFIX)) return undefined;
-      const code = `module.exports = process.getBuiltinModule('node:${id.slice(PREFIX.length)}');`;
-      return { code, moduleSideEffects: false };
+    load: {
+      filter: { id: new RegExp(`^${PREFIX}`) },
+      handler(id) {
+        const code = `module.exports = process.getBuiltinModule('node:${id.slice(PREFIX.length)}');`;
+        return { code, moduleSideEffects: false };
+      },
     },
   };
 }
