@@ -96,7 +96,7 @@ export interface LeaderState {
   alarmAt: number;
   /** From which entry on it compares the states of the nodes again. */
   compareAt: number;
-  /** Whether the last command of its own clients was the only request that waited. */
+  /** The last batch had a single command, so the next one is written without waiting for more. */
   hasLoneClient: boolean;
   reads: NumberedQueue<UnconfirmedReads>;
 }

@@ -80,7 +80,7 @@ export async function bundle(
   }
 }
 
-/** Whether a module, or one that it imports, imports the kit. Its errors are left to `bundle`. */
+/** Looks for an import of the kit in a module and in all that it imports. `bundle` reports their errors. */
 export async function importsKit(file: string): Promise<boolean> {
   const { rolldown } = await import('rolldown');
   let isFound = false;

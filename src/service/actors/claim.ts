@@ -57,7 +57,7 @@ export interface Applied {
 /** Requests that only the node that runs the actors can serve. */
 type Forwarded = Order | Extract<ActorRequest, { type: 'undelivered' }>['body'];
 
-/** What a node runs that has claimed the actors, and the fencing token of its claim. */
+/** The host of the actors on the node that has claimed them, and the fencing token of that claim. */
 interface Own {
   host: ActorHost;
   deliverer: Deliverer;

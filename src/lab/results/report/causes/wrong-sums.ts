@@ -90,7 +90,7 @@ class CountedKey {
     );
   }
 
-  /** Whether a call, if it writes for an add, writes that add's number on top of what was read for it. */
+  /** False if the call writes a sum for an add, and that sum is not the value read plus the add's number. */
   #addsToRead(nth: number): boolean {
     const { node, request, during } = this.#calls[nth] as ServiceCall;
     const adds = during.filter(({ body }) => body.type === 'add');
