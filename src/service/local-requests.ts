@@ -9,8 +9,8 @@ const PREFIX = 'http';
 const PATIENCE_MS = 10_000;
 
 /**
- * How long a request waits for a node that starts, in milliseconds: a proxy sends some as soon as the port is open. Clients
- * wait a little longer, so that they hear the refusal.
+ * A proxy sends requests as soon as the port is open, so they wait this long for the node to start. It is shorter than a
+ * client's timeout, so that the client hears the refusal.
  */
 const STARTING_MS = 500;
 

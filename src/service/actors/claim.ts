@@ -23,11 +23,12 @@ type KeeperRequest = (typeof keeperRequests)[number];
 /** Pause before a request is retried, in milliseconds. */
 const RETRY_MS = 50;
 
-/** How long a node retries a request, and how long it waits for the answer of another node, in milliseconds. */
+/** Deadline of an order, with all its retries. */
 const PATIENCE_MS = 5000;
+/** Timeout of one attempt that is forwarded to another node. */
 const OTHER_NODE_MS = 2000;
 
-/** How often a node asks whether all others know charts, in milliseconds. */
+/** Pause between attempts to store the chart, while nodes of an earlier release refuse it. */
 const UPGRADE_MS = 1000;
 
 /** Ids of forwarded requests that are remembered. */
@@ -177,7 +178,7 @@ export class Claim {
         const shorter = this.#version < 4 ? changes : changes.map((one) => this.#shortened(one));
         await this.ask('keep', { token, changes: shorter, ...Object.fromEntries(parts) });
       } catch (error) {
-        // Whether the change was written is unknown, so a new host begins with the replicated state.
+        // The write may have failed or not, so a new host begins with the replicated state.
         if (this.#own?.token === token) this.#leave();
         void this.#claim();
         throw error;

@@ -66,7 +66,7 @@ export function compareRuns(
   };
 }
 
-/** Whether a run has a message of the same type, on the same way, and at the same time. */
+/** Looks for the other run's event by type, sender, receiver and time: ids differ once the runs have parted. */
 function isIn({ messages }: ComparedRun, event: JournalEvent | undefined): boolean {
   return messages.some(
     ({ src, dest, type, sentAt, arrivedAt }) =>

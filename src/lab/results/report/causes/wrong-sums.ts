@@ -95,12 +95,13 @@ class CountedKey {
     const { node, request, during } = this.#calls[nth] as ServiceCall;
     const adds = during.filter(({ body }) => body.type === 'add');
     if (request.type !== 'write' || adds.length === 0) return true;
-    const isBase = (read: ServiceCall, at: number) => {
-      if (at >= nth || read.node !== node || read.request.type !== 'read') return false;
+    for (let at = nth - 1; at >= 0; at--) {
+      const read = this.#calls[at] as ServiceCall;
+      if (read.node !== node || read.request.type !== 'read') continue;
       const by = Number(request.value) - Number(read.reply.value ?? 0);
-      return adds.some((add) => add.body.delta === by && read.during.includes(add));
-    };
-    return this.#calls.findLastIndex(isBase) !== -1;
+      if (adds.some((add) => add.body.delta === by && read.during.includes(add))) return true;
+    }
+    return false;
   }
 
   #unheeded(adds: readonly ServedRequest[]): Finding {
