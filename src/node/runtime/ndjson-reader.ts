@@ -37,6 +37,7 @@ export class NdjsonReader {
   #values: unknown[] = [];
   #nextIndex = 0;
   #hasBadLines = false;
+  #hasMarkedNumbers = false;
   #isInputClosed = false;
   #hasEnded = false;
 
@@ -52,6 +53,9 @@ export class NdjsonReader {
     const options = { strict: true, decodeStrings: false };
     this.#parser = ndjson.parse(options);
     this.#parser.on('error', () => (this.#hasBadLines = true));
+    this.#parser.on('data', (value) =>
+      this.#values.push(this.#hasMarkedNumbers ? reviveExactNumbers(value) : value),
+    );
     input.on('data', this.#onData);
     input.once('end', this.#onInputEnd);
     input.once('error', (error) => {
@@ -95,14 +99,12 @@ export class NdjsonReader {
   /** Parses lines, and pauses the input until all values are read. */
   #parseLines(bytes: Buffer): void {
     const text = isUtf8(bytes) ? bytes.toString() : this.#decodeValidLines(bytes);
-    // Remove byte-order marks, and the zero bytes that UTF-16 leaves after line ends.
-    const withoutBom = text.replaceAll(/(?<=^|\n)[\uFEFF\0]/g, '');
+    const withoutBom = removeByteOrderMarks(text);
     const sanitized = withoutBom.includes('null') ? this.#removeNullLines(withoutBom) : withoutBom;
     const lines = markNumbers(sanitized);
+    this.#hasMarkedNumbers = lines !== sanitized;
     this.#parser.write(lines);
-    for (let value = this.#parser.read(); value !== null; value = this.#parser.read()) {
-      this.#values.push(lines === sanitized ? value : reviveExactNumbers(value));
-    }
+    while (this.#parser.read() !== null); // Makes the parser emit any values that it buffered.
     if (this.#hasBadLines) this.#reportBadLines(sanitized);
     this.#input.pause();
     this.onReadable();
@@ -146,6 +148,13 @@ export class NdjsonReader {
     this.#isInputClosed = true;
     if (this.#nextIndex === this.#values.length) this.read();
   }
+}
+
+/** Removes byte-order marks, and the zero bytes that UTF-16 leaves after line ends. */
+function removeByteOrderMarks(lines: string): string {
+  // The regular expression is slow, because it tests its lookbehind at every position.
+  if (!lines.includes('\uFEFF') && !lines.includes('\0')) return lines;
+  return lines.replaceAll(/(?<=^|\n)[\uFEFF\0]/g, '');
 }
 
 function isJson(text: string): boolean {
