@@ -5,6 +5,7 @@ import {
   type EventObject,
   type MachineContext,
 } from 'xstate';
+import { memoizeByName } from '../wire/memoize-by-name.ts';
 import type { AnswerableRequest, ReplyOf, RequestEvent, SendEvent } from './events.ts';
 import { RpcError } from './rpc-error.ts';
 
@@ -103,11 +104,14 @@ export function responseTo(request: AnswerableRequest, parts?: object): SendEven
     const { code, message: text } = parts;
     return { type: 'send', dest: src, body: { type: 'error', in_reply_to, code, text } };
   }
-  const response = { type: `${type}_ok`, in_reply_to, ...parts };
+  const response = { type: getReplyType(type), in_reply_to, ...parts };
   // The payload may be another node's reply, with its own `in_reply_to`.
   response.in_reply_to = in_reply_to;
   return { type: 'send', dest: src, body: response };
 }
+
+/** Returns the same string for each reply of a type, so that later lookups don't hash it again. */
+const getReplyType = /* @__PURE__ */ memoizeByName((type) => `${type}_ok`);
 
 const hasMsgId = (event: unknown): event is AnswerableRequest =>
   (event as Partial<AnswerableRequest> | undefined)?.body?.msg_id !== undefined;

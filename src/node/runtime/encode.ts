@@ -1,5 +1,6 @@
 import { stringifyExact } from '../wire/exact-json.ts';
-import type { Body, Message } from '../wire/message.ts';
+import { memoizeByName } from '../wire/memoize-by-name.ts';
+import type { Message } from '../wire/message.ts';
 
 /** A value that provides its own JSON string, so it doesn't have to be serialized again. */
 interface Encoded {
@@ -13,45 +14,36 @@ interface Encoded {
  * @param msgId If set, overrides the body's `msg_id`.
  */
 export function encodeMessage({ src, dest, body }: Message, msgId?: number): string {
-  const prefix = `{"src":${quoteName(src)},"dest":${quoteName(dest)},"body":{`;
-  if (msgId === undefined) return `${prefix}${encodeProperties(body)}}}`;
-  const properties = encodeProperties(
-    body.msg_id === undefined ? body : { ...body, msg_id: undefined },
-  );
-  return `${prefix}${properties}${properties && ','}"msg_id":${msgId}}}`;
-}
-
-function encodeProperties(body: Body): string {
-  let properties = '';
+  let line = encodeEnvelope(src)(dest);
+  let encodeKey = encodeFirstKey;
   for (const key in body) {
-    if (!Object.hasOwn(body, key)) continue;
+    if (!Object.prototype.hasOwnProperty.call(body, key)) continue;
+    if (key === 'msg_id' && msgId !== undefined) continue;
     const value = body[key];
     const text =
-      key === 'type' && typeof value === 'string' ? quoteName(value) : encodeValue(value);
+      key === 'type' && typeof value === 'string' ? encodeType(value) : encodeValue(value);
     if (text === undefined) continue; // omit the property, as `JSON.stringify` does
-    properties += properties === '' ? `${quoteName(key)}:${text}` : `,${quoteName(key)}:${text}`;
+    line += encodeKey(key) + text;
+    encodeKey = encodeNextKey;
   }
-  return properties;
+  return msgId === undefined ? `${line}}}` : `${line}${encodeKey('msg_id')}${msgId}}}`;
 }
+
+// These parts repeat in almost every message. `join` returns a flat string, which is faster to copy
+// than the result of a concatenation.
+const encodeEnvelope = memoizeByName((src) =>
+  memoizeByName((dest) =>
+    ['{"src":', JSON.stringify(src), ',"dest":', JSON.stringify(dest), ',"body":{'].join(''),
+  ),
+);
+const encodeFirstKey = memoizeByName((key) => [JSON.stringify(key), ':'].join(''));
+const encodeNextKey = memoizeByName((key) => [',', JSON.stringify(key), ':'].join(''));
+const encodeType = memoizeByName((type) => JSON.stringify(type));
 
 function encodeValue(value: unknown): string | undefined {
   if (typeof value === 'string') return quoteString(value);
   if (typeof value === 'number' && Number.isFinite(value)) return `${value}`;
   return isEncoded(value) ? value.toJsonText() : stringifyExact(value);
-}
-
-/** The size limit of the name cache. Typical clusters and protocols use far fewer names. */
-const MAX_CACHED_NAMES = 1000;
-const nameCache = new Map<string, string>();
-
-/** Returns the quoted JSON string for a node ID, message type, or property name, using a cache. */
-function quoteName(name: string): string {
-  let text = nameCache.get(name);
-  if (text === undefined) {
-    text = JSON.stringify(name);
-    if (nameCache.size < MAX_CACHED_NAMES) nameCache.set(name, text);
-  }
-  return text;
 }
 
 /** Matches strings that need no JSON escaping. */

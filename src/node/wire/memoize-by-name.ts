@@ -1,0 +1,21 @@
+/** The size limit of each cache. Typical clusters and protocols use far fewer names. */
+const MAX_CACHED_NAMES = 1000;
+
+/** Longer names are not cached, so that a peer can't fill the cache with large strings. */
+const MAX_NAME_LENGTH = 100;
+
+/**
+ * Memoizes a pure function of a name, such as a node ID, message type, or property name. The cache
+ * is cleared when it is full.
+ */
+export function memoizeByName<T extends {}>(compute: (name: string) => T): (name: string) => T {
+  const cache = new Map<string, T>();
+  return (name) => {
+    const cached = cache.get(name);
+    if (cached !== undefined) return cached;
+    const value = compute(name);
+    if (cache.size === MAX_CACHED_NAMES) cache.clear();
+    if (name.length <= MAX_NAME_LENGTH) cache.set(name, value);
+    return value;
+  };
+}
