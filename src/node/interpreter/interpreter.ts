@@ -63,7 +63,8 @@ export class Interpreter implements StepContext {
    */
   macrostep(snapshot: Snapshot, event: AnyEventObject): Snapshot {
     const { internalQueue } = this.extra;
-    internalQueue.length = 0; // discard events left over from a macrostep that threw
+    // Discard events left over from a macrostep that threw. Assigning `length` is slow in V8.
+    if (internalQueue.length > 0) internalQueue.length = 0;
     this.#beginMacrostep(snapshot, event);
     const selection = this.#select();
     if (event === this.trackedEvent?.event) this.trackedEvent.isTaken = selection.hasEffect;

@@ -24,6 +24,7 @@ export interface InterpreterScope {
     ): void;
   };
   defer(effect: () => void): void;
+  emit(event: AnyEventObject): void;
   /**
    * Calls a user-defined action. XState warns if the action calls an action creator such as
    * `assign`, which has no effect there.

@@ -1,7 +1,16 @@
-import { cancel, emit, raise, sendTo, SpecialTargets, spawnChild, stopChild } from 'xstate';
+import {
+  type AnyEventObject,
+  cancel,
+  emit,
+  raise,
+  sendTo,
+  SpecialTargets,
+  spawnChild,
+  stopChild,
+} from 'xstate';
 import { evaluateGuard } from './guards.ts';
 import type { PreparedAction, StepContext } from './step.ts';
-import { AssignStep, BuiltinStep } from './prepare-action.ts';
+import { AssignStep, BuiltinStep, EmitStep } from './prepare-action.ts';
 import { type Action, type BuiltinAction, asBuiltinAction, type Guard } from '../xstate.ts';
 
 const event = { type: '' };
@@ -71,7 +80,10 @@ export class ActionQueue {
     return Object.assign((action: unknown) => addAction(action), {
       assign: (assignment: never) => add(new AssignStep({ assignment })),
       cancel: (sendId: unknown) => addBuiltin(builtins.cancel, { sendId }),
-      emit: (emittedEvent: unknown) => addBuiltin(builtins.emit, { event: emittedEvent }),
+      emit: (emittedEvent: unknown) =>
+        typeof emittedEvent === 'function'
+          ? addBuiltin(builtins.emit, { event: emittedEvent })
+          : add(new EmitStep(emittedEvent as AnyEventObject)),
       raise: (raisedEvent: unknown, options?: DelayOptions) =>
         addBuiltin(builtins.raise, { event: raisedEvent, id: options?.id, delay: options?.delay }),
       sendTo: addSend,

@@ -1,4 +1,4 @@
-import type { AnyStateMachine } from 'xstate';
+import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import { resolveDynamicParams } from './guards.ts';
 import type { PreparedAction, StepContext } from './step.ts';
 import {
@@ -101,6 +101,19 @@ export class BuiltinStep implements PreparedAction {
     if (retries && this.#builtin.retryResolve) retries.push({ kind: this.#builtin, resolved });
     this.#builtin.execute?.(scope, resolved);
     for (const action of actions ?? []) stepContext.prepareAction(action).run(stepContext);
+  }
+}
+
+/** Implements `emit` for an event object, which has nothing to resolve. Every reply takes this path. */
+export class EmitStep implements PreparedAction {
+  readonly #event: AnyEventObject;
+
+  constructor(event: AnyEventObject) {
+    this.#event = event;
+  }
+
+  run({ scope }: StepContext): void {
+    scope.defer(() => scope.emit(this.#event));
   }
 }
 
