@@ -79,7 +79,7 @@ const getLinkId = (peer: EndpointId) => `link.${peer}`;
 
 /** The subset of XState's `enqueue` that the helpers in this file use. */
 interface Enqueue {
-  assign(change: Partial<GossipContext>): void;
+  assign(change: Partial<GossipContext> | (() => Partial<GossipContext>)): void;
   emit(event: SendEvent | DiskRequest): void;
   sendTo(id: string, event: LinkEvent): void;
   spawnChild(logic: 'link', options: { id: string; input: LinkInput }): void;
@@ -123,7 +123,7 @@ function applyStoreResult(
   enqueue: Enqueue,
 ): void {
   const { stored, emitted } = result;
-  enqueue.assign(stored);
+  enqueue.assign(() => stored); // XState doesn't have to check a function's result for assigners.
   for (const event of emitted) enqueue.emit(event);
   const { log = previousLog } = stored;
   if (log !== previousLog)

@@ -25,33 +25,46 @@ export class EntryLog<V extends LogState = ValueSet> implements ReplicatedLog {
   readonly values: V;
   /** The total number of entries. */
   readonly size: number;
-  readonly #entries: Readonly<Record<Origin, List<Json>>>;
+  /**
+   * The index of each origin in `#entries`. Successive versions of a log share this map until a new
+   * origin appears, so a merge copies only an array.
+   */
+  readonly #origins: Map<Origin, number>;
+  readonly #entries: readonly List<Json>[];
 
-  private constructor(values: V, size: number, entries: Readonly<Record<Origin, List<Json>>>) {
+  private constructor(
+    values: V,
+    size: number,
+    origins: Map<Origin, number>,
+    entries: readonly List<Json>[],
+  ) {
     this.values = values;
     this.size = size;
+    this.#origins = origins;
     this.#entries = entries;
   }
 
   /** Creates an empty log whose value is `initialValue`. */
   static of<V extends LogState>(initialValue: V): EntryLog<V> {
-    return new EntryLog(initialValue, 0, {});
+    return new EntryLog(initialValue, 0, new Map(), []);
   }
 
   count(origin: Origin): number {
-    return this.#entries[origin]?.length ?? 0;
+    const index = this.#origins.get(origin);
+    return index === undefined ? 0 : this.#entries[index]!.length;
   }
 
   version(): VersionVector {
-    return Object.fromEntries(
-      Object.entries(this.#entries).map(([origin, { length }]) => [origin, length]),
-    );
+    const version: Record<Origin, number> = {};
+    for (const [origin, index] of this.#origins) version[origin] = this.#entries[index]!.length;
+    return version;
   }
 
   since(version: VersionVector, limit = Infinity): EntryRange[] {
     const ranges: EntryRange[] = [];
     let remaining = limit;
-    for (const [origin, entries] of Object.entries(this.#entries)) {
+    for (const [origin, index] of this.#origins) {
+      const entries = this.#entries[index]!;
       const start = version[origin] ?? 0;
       if (remaining <= 0 || start >= entries.length) continue;
       const values = entries.slice(start, remaining);
@@ -66,22 +79,25 @@ export class EntryLog<V extends LogState = ValueSet> implements ReplicatedLog {
   }
 
   merge(ranges: readonly EntryRange[]): this {
-    const entries = { ...this.#entries };
+    let origins = this.#origins;
+    const entries = this.#entries.slice();
     const newEntries: Json[] = [];
     for (const { origin, upTo, values } of ranges) {
-      const existing = entries[origin] ?? List.of<Json>();
+      const index = origins.get(origin) ?? entries.length;
+      const existing = entries[index] ?? List.of<Json>();
       const overlap = existing.length - (upTo - values.length);
       if (overlap < 0 || overlap >= values.length) continue;
+      if (index === entries.length) {
+        if (origins === this.#origins) origins = new Map(origins);
+        origins.set(origin, index);
+      }
       const added = overlap === 0 ? values : values.slice(overlap);
-      entries[origin] = existing.appendAll(added);
+      entries[index] = existing.appendAll(added);
       for (const value of added) newEntries.push(value);
     }
     if (newEntries.length === 0) return this;
-    return new EntryLog(
-      this.values.appendAll(newEntries),
-      this.size + newEntries.length,
-      entries,
-    ) as this;
+    const values = this.values.appendAll(newEntries);
+    return new EntryLog(values, this.size + newEntries.length, origins, entries) as this;
   }
 
   toJSON(): EntryRange[] {
