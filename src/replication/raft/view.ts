@@ -102,9 +102,20 @@ const LONGEST_WAIT_MS = 10_000;
  * Context fields that affect only cluster time or diagnostics. The model checker ignores their
  * values.
  */
-const ignoredFields = new Set(
-  'now clock clocks timeLag timeSetAt settlesAt timedRound roundTripMs cause'.split(' '),
-);
+const ignoredFields = new Set([
+  'now',
+  'clock',
+  'maxClock',
+  'clocks',
+  'clockLag',
+  'isCatchingUp',
+  'timeLag',
+  'timeSetAt',
+  'settlesAt',
+  'timedRound',
+  'roundTripMs',
+  'cause',
+]);
 
 const isCommitted = (slot: LogSlot) => slot === 'compacted' || slot?.isCommitted === true;
 
