@@ -21,7 +21,7 @@ const MAX_FINAL_OPERATIONS = 50;
 const MAX_WAIT_ROUNDS = 20;
 
 /** A cluster that can run without faults. `E` is the type of a violation. */
-interface CompletableCluster<E> {
+export interface CompletableCluster<E> {
   /** A comparable key for the current state, used to detect cycles. */
   readonly state: unknown;
   /**

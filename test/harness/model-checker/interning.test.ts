@@ -19,13 +19,11 @@ describe('TupleInterner', () => {
 });
 
 describe('PairCache', () => {
-  it('computes each value once, even when computing it makes the table grow', () => {
+  it('keeps the value of every pair while the table grows', () => {
     const pairs = new PairCache();
-    const getAll = (find: (n: number) => number) =>
-      range(5000).map((n) => pairs.get(n % 70, Math.floor(n / 70), () => find(n)));
-    expect(pairs.get(-1, -1, () => getAll((n) => n).length)).toBe(5000);
-    expect(getAll(() => 0)).toEqual(range(5000));
-    expect(pairs.get(-1, -1, () => 0)).toBe(5000);
+    for (const n of range(5000)) pairs.add(n % 70, Math.floor(n / 70), n);
+    expect(range(5000).map((n) => pairs.get(n % 70, Math.floor(n / 70)))).toEqual(range(5000));
+    expect(pairs.get(70, 0)).toBeUndefined();
   });
 });
 

@@ -103,7 +103,10 @@ export class ModelNode {
         otherIndex < timerIndex
           ? other.delayMs <= timer.delayMs
           : other.delayMs < timer.delayMs && this.#turns.get(other) === this.#turns.get(timer);
-      const after = timers.flatMap((other, index) => (isBefore(other, index) ? index : []));
+      const after: number[] = [];
+      for (let index = 0; index < timers.length; index++) {
+        if (isBefore(timers[index]!, index)) after.push(index);
+      }
       return { delayMs: timer.delayMs, after };
     });
   }

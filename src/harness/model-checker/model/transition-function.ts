@@ -1,5 +1,6 @@
 import type { NodeView, View } from '../../../node/api/view.ts';
 import type { Message } from '../../../node/wire/message.ts';
+import type { NodeStep } from '../../stepper/base-stepper.ts';
 import { type AwaitedSender } from '../../stepper/deadlock.ts';
 import { serializeState } from '../../cluster/simulated-node/serialize-state.ts';
 import { StateEquivalence, type NodeStateOutline } from './state-equivalence.ts';
@@ -17,6 +18,9 @@ export interface TraceStep {
   way: 'happens' | 'lost' | 'doubled' | 'fault';
   event: number;
 }
+
+/** The verb of a step, or the source of a message. */
+type EventKind = NodeStep['verb'] | 'node message' | 'client request';
 
 /** The result of applying an event to a node state. */
 export interface NodeTransition {
@@ -95,7 +99,7 @@ export class TransitionFunction {
   readonly #viewIds = new StringInterner();
   readonly #stateIds = new StringInterner();
   readonly #eventIds = new StringInterner();
-  readonly #events: { node: number; event: NodeEvent }[] = [];
+  readonly #events: { node: number; event: NodeEvent; kind: EventKind }[] = [];
   /**
    * All cached transitions. `#transitionIds` maps a state and an event to an index in this array.
    */
@@ -123,7 +127,7 @@ export class TransitionFunction {
   /** Interns an event for a node and returns its ID. */
   internEvent(node: number, event: NodeEvent): number {
     const number = this.#eventIds.intern(`${node} ${serializeState(event)}`);
-    this.#events[number] ??= { node, event };
+    this.#events[number] ??= { node, event, kind: getEventKind(event) };
     return number;
   }
 
@@ -141,9 +145,12 @@ export class TransitionFunction {
     return this.getEvent(event) as Message;
   }
 
+  getEventKind(event: number): EventKind {
+    return this.#events[event]!.kind;
+  }
+
   isFromNode(event: number): boolean {
-    const nodeEvent = this.getEvent(event);
-    return 'src' in nodeEvent && nodeEvent.src.startsWith('n');
+    return this.getEventKind(event) === 'node message';
   }
 
   /** Returns an integer that identifies the sender and receiver of a message. */
@@ -188,15 +195,18 @@ export class TransitionFunction {
 
   /** Returns the transition for an event in a state, running the node's machine on a cache miss. */
   getTransition(event: number, state: number): NodeTransition {
-    const number = this.#transitionIds.get(state, event, () => {
-      const node = this.#acquireNode(state);
-      const reaction = this.recordTransition(node, node.handle(this.getEvent(event)), state, event);
-      this.#cachedNodes.set(reaction.next, node);
-      if (this.#cachedNodes.size > MAX_CACHED_NODES)
-        this.#cachedNodes.delete(this.#cachedNodes.keys().next().value as number);
-      return reaction.number;
-    });
-    return this.#transitions[number] as NodeTransition;
+    const number = this.#transitionIds.get(state, event);
+    return number === undefined ? this.#runTransition(event, state) : this.#transitions[number]!;
+  }
+
+  #runTransition(event: number, state: number): NodeTransition {
+    const node = this.#acquireNode(state);
+    const transition = this.recordTransition(node, node.handle(this.getEvent(event)), state, event);
+    this.#transitionIds.add(state, event, transition.number);
+    this.#cachedNodes.set(transition.next, node);
+    if (this.#cachedNodes.size > MAX_CACHED_NODES)
+      this.#cachedNodes.delete(this.#cachedNodes.keys().next().value as number);
+    return transition;
   }
 
   /**
@@ -344,6 +354,11 @@ export class TransitionFunction {
     this.views[number] ??= view;
     return number;
   }
+}
+
+function getEventKind(event: NodeEvent): EventKind {
+  if ('verb' in event) return event.verb;
+  return event.src.startsWith('n') ? 'node message' : 'client request';
 }
 
 function compareOutlines(a: NodeStateOutline, b: NodeStateOutline): number {

@@ -30,6 +30,8 @@ type OperationStatus = null | {
   end?: Completion;
 };
 
+const parseClientIndex = (client: string) => Number(client.slice(1)) - 1;
+
 /**
  * Models the clients and interns their histories. ID 0 is the empty history. Clients perform each
  * operation once, in any order and on any node.
@@ -48,6 +50,7 @@ export class ClientHistories implements ClientModel {
    */
   readonly #requestCache: (readonly number[])[][] = [];
   readonly #nextHistory = new PairCache();
+  readonly #awaitedNodes: (readonly number[])[] = [];
   readonly #violations: (string | null)[] = [];
 
   constructor(
@@ -73,25 +76,27 @@ export class ClientHistories implements ClientModel {
   }
 
   after(history: number, event: number, reaction: NodeTransition): number {
-    const nodeEvent = this.#transitions.getEvent(event);
-    if ('verb' in nodeEvent && nodeEvent.verb === 'kill') {
+    const kind = this.#transitions.getEventKind(event);
+    if (kind === 'kill')
       return this.#markNodeKilled(history, this.#transitions.getTargetNode(event));
+    if (kind !== 'client request' && reaction.answers.length === 0) return history;
+    return (
+      this.#nextHistory.get(history, reaction.number) ??
+      this.#nextHistory.add(history, reaction.number, this.#record(history, event, reaction))
+    );
+  }
+
+  /** Returns the history after the request that `event` delivers, if any, and the node's replies. */
+  #record(history: number, event: number, { answers }: NodeTransition): number {
+    const transitions = this.#transitions;
+    let after = history;
+    if (transitions.getEventKind(event) === 'client request') {
+      const client = parseClientIndex(transitions.getMessage(event).src);
+      after = this.recordRequest(after, client, transitions.getTargetNode(event));
     }
-    const isClientRequest = 'src' in nodeEvent && nodeEvent.src.startsWith('c');
-    if (!isClientRequest && reaction.answers.length === 0) return history;
-    return this.#nextHistory.get(history, reaction.number, () => {
-      const parseClientIndex = (client: string) => Number(client.slice(1)) - 1;
-      let after = history;
-      if (isClientRequest)
-        after = this.recordRequest(
-          after,
-          parseClientIndex(nodeEvent.src),
-          this.#transitions.getTargetNode(event),
-        );
-      for (const { dest, body } of reaction.answers)
-        after = this.recordReply(after, parseClientIndex(dest), body);
-      return after;
-    });
+    for (const { dest, body } of answers)
+      after = this.recordReply(after, parseClientIndex(dest), body);
+    return after;
   }
 
   about(history: number): unknown {
@@ -135,9 +140,9 @@ export class ClientHistories implements ClientModel {
 
   /** Returns the nodes that owe a client a reply. */
   getAwaitedNodes(history: number): readonly number[] {
-    return this.#histories[history]!.flatMap((status) =>
+    return (this.#awaitedNodes[history] ??= this.#histories[history]!.flatMap((status) =>
       status?.waits && !status.isCutOff && status.node !== undefined ? status.node : [],
-    );
+    ));
   }
 
   #markNodeKilled(history: number, node: number): number {

@@ -1,5 +1,5 @@
 import { BaseStepper, type NodeStep } from '../../stepper/base-stepper.ts';
-import { drainGenerator, runToCompletion } from '../../player/ending.ts';
+import { type CompletableCluster, drainGenerator, runToCompletion } from '../../player/ending.ts';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { LocalNodeState } from '../model/transition-function.ts';
@@ -188,24 +188,31 @@ export function createFinalReadChecker(
     }
     return stepper.failure ?? clients.findViolation(stepper.cluster.at(-1) as number);
   }
+  // This is a class because V8 is slow to create an object literal with a getter or a generator,
+  // and the search needs one of these objects for every state.
+  class Recovery implements CompletableCluster<string> {
+    readonly #stepper: ModelStepper;
+
+    constructor(cluster: Int32Array) {
+      this.#stepper = new ModelStepper(model, cluster, nodeIds);
+    }
+
+    get state(): number {
+      return internCluster(this.#stepper.cluster);
+    }
+
+    runRound(): boolean {
+      return this.#stepper.runRound();
+    }
+
+    *ask(): Generator<void, string | undefined> {
+      return this.#stepper.failure ?? (yield* checkFinalOperations(this.#stepper.cluster));
+    }
+  }
   return {
     checkNow: (cluster) => drainGenerator(checkFinalOperations(cluster)),
-    checkAfterRecovery(cluster) {
-      const stepper = new ModelStepper(model, cluster, nodeIds);
-      const end = runToCompletion<string>(
-        {
-          get state() {
-            return internCluster(stepper.cluster);
-          },
-          runRound: () => stepper.runRound(),
-          *ask() {
-            return stepper.failure ?? (yield* checkFinalOperations(stepper.cluster));
-          },
-        },
-        outcomeCache,
-      );
-      return drainGenerator(end);
-    },
+    checkAfterRecovery: (cluster) =>
+      drainGenerator(runToCompletion(new Recovery(cluster), outcomeCache)),
   };
 }
 

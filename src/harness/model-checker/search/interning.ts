@@ -129,22 +129,26 @@ function hashRange(parts: ArrayLike<number>, start: number, end: number): number
 export class PairCache {
   /** An open-addressing hash table. A slot holds both keys and the value plus one, which is 0 in a free slot. */
   #slots = new Int32Array(3 * 1024);
+  #capacity = 1024;
   #count = 0;
 
-  /** Returns the value for a pair. If there is none, calls `find()` and stores the result. */
-  get(first: number, second: number, find: () => number): number {
+  /** Returns the value for a pair, or `undefined` if there is none. */
+  get(first: number, second: number): number | undefined {
     const stored = this.#slots[this.#findSlot(first, second) + 2]!;
-    if (stored !== 0) return stored - 1;
-    const value = find();
+    return stored === 0 ? undefined : stored - 1;
+  }
+
+  /** Stores the value for a new pair and returns the value. */
+  add(first: number, second: number, value: number): number {
     this.#store(first, second, value + 1);
-    if (isCrowded(++this.#count, this.#slots.length / 3)) this.#grow();
+    if (isCrowded(++this.#count, this.#capacity)) this.#grow();
     return value;
   }
 
   /** Returns the offset of the slot that holds a pair, or of the free slot where the pair belongs. */
   #findSlot(first: number, second: number): number {
     const slots = this.#slots;
-    const mask = slots.length / 3 - 1;
+    const mask = this.#capacity - 1;
     for (let slot = mix(mix(2, first), second) & mask; ; slot = (slot + 1) & mask) {
       const offset = 3 * slot;
       if (slots[offset + 2] === 0) return offset;
@@ -161,7 +165,8 @@ export class PairCache {
 
   #grow(): void {
     const old = this.#slots;
-    this.#slots = new Int32Array(2 * old.length);
+    this.#capacity *= 2;
+    this.#slots = new Int32Array(3 * this.#capacity);
     for (let offset = 0; offset < old.length; offset += 3) {
       if (old[offset + 2] !== 0) this.#store(old[offset]!, old[offset + 1]!, old[offset + 2]!);
     }

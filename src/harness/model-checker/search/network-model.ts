@@ -118,9 +118,10 @@ export class NetworkModel {
   /** Returns the network after the message at `position` is delivered or lost. */
   removeMessage(network: number, position: number): number {
     if (this.#links === 'lasting') return network;
-    return this.#removeCache.get(network, position, () =>
-      this.#sortAndIntern(this.#getRemainingMessages(network, position)),
-    );
+    const cached = this.#removeCache.get(network, position);
+    if (cached !== undefined) return cached;
+    const remaining = this.#sortAndIntern(this.#getRemainingMessages(network, position));
+    return this.#removeCache.add(network, position, remaining);
   }
 
   /**
@@ -140,16 +141,11 @@ export class NetworkModel {
   addMessages(network: number, sent: number, cause: SendCause = 'other'): number {
     if (sent === 0) return network;
     // The cache stores only nonnegative integers, so values are offset by one.
-    return (
-      this.#addCache[cause].get(network, sent, () => {
-        const messages = this.#merge(
-          this.copyMessages(network),
-          this.#sent.appendTo([], sent),
-          cause,
-        );
-        return messages ? this.#sortAndIntern(messages) + 1 : 0;
-      }) - 1
-    );
+    const cache = this.#addCache[cause];
+    const cached = cache.get(network, sent);
+    if (cached !== undefined) return cached - 1;
+    const messages = this.#merge(this.copyMessages(network), this.#sent.appendTo([], sent), cause);
+    return cache.add(network, sent, messages ? this.#sortAndIntern(messages) + 1 : 0) - 1;
   }
 
   /** Returns the ID of the network that holds these messages, which must be in send order. */

@@ -316,9 +316,9 @@ export class StateSearch {
    * @param isSame Whether the event left the node's state unchanged.
    */
   #classifyCause(event: number, isSame: boolean): SendCause {
-    const nodeEvent = this.#model.behaviour.getEvent(event);
-    if ('src' in nodeEvent) return nodeEvent.src.startsWith('c') ? 'client' : 'other';
-    if (nodeEvent.verb !== 'fire') return 'other';
+    const kind = this.#model.behaviour.getEventKind(event);
+    if (kind === 'client request') return 'client';
+    if (kind !== 'fire') return 'other';
     return isSame ? 'repeating timer' : 'timer';
   }
 
