@@ -1,3 +1,5 @@
+import { memoizeByName } from '../../../node/wire/memoize-by-name.ts';
+
 /**
  * Unique IDs for class instances that have no enumerable properties, which are compared by
  * identity.
@@ -49,6 +51,9 @@ function write(value: unknown, ancestors: object[], options: SerializeOptions): 
 
 function writeObject(value: object, ancestors: object[], options: SerializeOptions): string {
   if (Array.isArray(value)) return `[${writeItems(value, ancestors, options)}]`;
+  const { toJSON } = value as { toJSON?: () => unknown };
+  if (toJSON === undefined && Object.getPrototypeOf(value) === Object.prototype)
+    return `{${writeProperties(value, ancestors, options)}}`;
   if (value instanceof Set) {
     const items = Array.from(value, (item) => `${write(item, ancestors, options)},`);
     return `Set[${joinUnordered(items, options)}]`;
@@ -59,7 +64,6 @@ function writeObject(value: object, ancestors: object[], options: SerializeOptio
   }
   if (value instanceof Error) return `${value}`;
   const name = getClassName(value);
-  const { toJSON } = value as { toJSON?: () => unknown };
   if (typeof toJSON === 'function')
     return `${name}(${write(toJSON.call(value), ancestors, options)})`;
   const properties = writeProperties(value, ancestors, options);
@@ -80,17 +84,17 @@ function writeItems(
 
 function writeProperties(owner: object, ancestors: object[], options: SerializeOptions): string {
   const { look, rename } = options;
-  const toSort: string[] = [];
+  const toSort: string[] | undefined = rename && [];
   let text = '';
   // V8 reads properties faster in this form of loop than with `Object.keys()` or `Object.entries()`.
   for (const key in owner) {
     if (!Object.prototype.hasOwnProperty.call(owner, key)) continue;
     const value = look(key, (owner as Record<string, unknown>)[key], owner);
-    const entry = `${quote(rename?.(key) ?? key)}:${write(value, ancestors, options)},`;
-    if (rename) toSort.push(entry);
+    const entry = getLabel(rename?.(key) ?? key) + write(value, ancestors, options);
+    if (toSort) toSort.push(entry);
     else text += entry;
   }
-  return rename ? joinUnordered(toSort, options) : text;
+  return toSort ? joinUnordered(toSort, options) : text;
 }
 
 /** Joins the parts of a collection. Renaming can change their order, so renamed parts are sorted. */
@@ -98,20 +102,9 @@ function joinUnordered(parts: string[], { rename }: SerializeOptions): string {
   return (rename ? parts.toSorted() : parts).join('');
 }
 
-/** Caches short strings in JSON form, because the same property names and IDs appear in every state. */
-const quoted = new Map<string, string>();
-const MAX_CACHED_STRINGS = 10_000;
-const MAX_CACHED_LENGTH = 100;
-
-function quote(text: string): string {
-  if (text.length > MAX_CACHED_LENGTH) return JSON.stringify(text);
-  let json = quoted.get(text);
-  if (json === undefined) {
-    if (quoted.size === MAX_CACHED_STRINGS) quoted.clear();
-    quoted.set(text, (json = JSON.stringify(text)));
-  }
-  return json;
-}
+// The same property names and IDs appear in every state.
+const quote = memoizeByName((text) => JSON.stringify(text));
+const getLabel = memoizeByName((name) => [',', JSON.stringify(name), ':'].join(''));
 
 function getClassName(value: object): string {
   const { name = '' } = (value as { constructor?: { name?: string } }).constructor ?? {};
