@@ -63,7 +63,7 @@ export class RunWriter implements Journal {
   readonly #run: StartedRun;
   readonly #schedule: readonly Fault[];
   readonly #history: LineFile;
-  readonly #ednHistory: LineFile<HistoryEvent>;
+  readonly #ednHistory: LineFile;
   readonly #messages: LineFile;
   readonly #inspection: LineFile | undefined;
   readonly #builtInWorkload: string | undefined;
@@ -94,9 +94,7 @@ export class RunWriter implements Journal {
     withResultsError(this.logFolder, () => mkdirSync(this.logFolder));
     this.#history = new LineFile(join(this.folder, 'history.ndjson'));
     this.#builtInWorkload = workload.module === undefined ? workload.name : undefined;
-    this.#ednHistory = new LineFile(join(this.folder, 'history.edn'), (event) =>
-      formatEventAsEdn(event, this.#builtInWorkload),
-    );
+    this.#ednHistory = new LineFile(join(this.folder, 'history.edn'));
     this.#messages = new LineFile(join(this.folder, 'messages.ndjson'));
     if (isInspected) this.#inspection = new LineFile(join(this.folder, INSPECTION_FILE));
     this.#run = {
@@ -124,17 +122,17 @@ export class RunWriter implements Journal {
   }
 
   add(event: HistoryEvent): void {
-    this.#history.add(event);
-    this.#ednHistory.add(event);
+    this.#history.add(stringifyExact(event));
+    this.#ednHistory.add(formatEventAsEdn(event, this.#builtInWorkload));
   }
 
   sent({ id, src, dest, body }: NetworkMessage, time: Nanoseconds): void {
-    this.#messages.add({ time, type: 'send', id, src, dest, body });
+    this.#messages.add(stringifyExact({ time, type: 'send', id, src, dest, body }));
   }
 
   received({ id, src, dest }: NetworkMessage, time: Nanoseconds): void {
     this.#received[isClient(src) || isClient(dest) ? 'clients' : 'servers']++;
-    this.#messages.add({ time, type: 'recv', id });
+    this.#messages.add(`{"time":${time},"type":"recv","id":${id}}`);
   }
 
   /**
@@ -143,11 +141,11 @@ export class RunWriter implements Journal {
    */
   addInspection(record: InspectionRecord): boolean {
     if (!this.#inspection || this.#inspection.waiting >= MAX_BUFFERED_BYTES) return false;
-    this.#inspection.add(record);
+    this.#inspection.add(stringifyExact(record));
     return true;
   }
 
-  get #files(): LineFile<never>[] {
+  get #files(): LineFile[] {
     const files = [this.#history, this.#ednHistory, this.#messages];
     return this.#inspection ? [...files, this.#inspection] : files;
   }
@@ -243,15 +241,20 @@ const HIGH_WATER_MARK_BYTES = 2 ** 20;
 /** Inspection records are dropped while this many bytes are buffered. */
 const MAX_BUFFERED_BYTES = 2 ** 26;
 
-/** A file that is written as a stream, one value per line. The default format is JSON. */
-class LineFile<T = unknown> {
+/** Lines are passed to the stream when they reach this many characters, even if it is busy. */
+const MAX_BATCH_LENGTH = 2 ** 16;
+
+/**
+ * A file that is written as a stream, one line at a time. Lines that are added while the stream is
+ * busy are combined, because each write to a stream has a fixed cost.
+ */
+class LineFile {
   readonly failure: Promise<never>;
   readonly #file: WriteStream;
   readonly #closed: Promise<void>;
-  readonly #format: (value: T) => string;
+  #batch = '';
 
-  constructor(path: string, format: (value: T) => string = stringifyExact) {
-    this.#format = format;
+  constructor(path: string) {
     this.#file = createWriteStream(path, { highWaterMark: HIGH_WATER_MARK_BYTES });
     this.#file.setMaxListeners(0); // Every node may be waiting for `drain`.
     this.#closed = finished(this.#file).catch((error) => {
@@ -264,7 +267,7 @@ class LineFile<T = unknown> {
 
   /** The number of buffered bytes. */
   get waiting(): number {
-    return this.#file.writableLength;
+    return this.#file.writableLength + this.#batch.length;
   }
 
   /** Whether the write buffer has reached its high-water mark. */
@@ -272,9 +275,16 @@ class LineFile<T = unknown> {
     return this.#file.writableNeedDrain;
   }
 
-  add(value: T): void {
-    this.#file.write(`${this.#format(value)}\n`);
+  add(line: string): void {
+    this.#batch += `${line}\n`;
+    if (this.#file.writableLength === 0 || this.#batch.length >= MAX_BATCH_LENGTH) this.#flush();
   }
+
+  readonly #flush = (): void => {
+    if (this.#batch === '') return;
+    this.#file.write(this.#batch, this.#flush);
+    this.#batch = '';
+  };
 
   async drained(): Promise<void> {
     if (this.isFull) await Promise.race([once(this.#file, 'drain'), this.failure]);
@@ -282,6 +292,7 @@ class LineFile<T = unknown> {
 
   /** Flushes and closes the file. This method is idempotent. */
   close(): Promise<void> {
+    this.#flush();
     this.#file.end();
     return this.#closed;
   }

@@ -11,18 +11,15 @@ const MICRO_OPERATION_WORKLOADS = new Set(['kafka', 'txn-list-append', 'txn-rw-r
  */
 export function formatEventAsEdn(event: HistoryEvent, workload: string | undefined): string {
   const { index, time, type, process, f, value: _value, error, ...rest } = event;
-  return printEdn(
-    keywordMap({
-      index,
-      time,
-      type: keyword(type),
-      process: keyword(process),
-      f: keyword(f),
-      value: convertValue(event, workload) ?? null,
-      ...rest,
-      error: withLeadingKeyword(error),
-    }),
-  );
+  let text =
+    `{:index ${index}, :time ${time}, :type :${type}, :process ${printEdn(keyword(process))}, ` +
+    `:f ${printEdn(keyword(f))}, :value ${printEdn(convertValue(event, workload))}`;
+  for (const [key, value] of Object.entries(rest)) {
+    if (value !== undefined) text += `, ${printEdn(keyword(key))} ${printEdn(value)}`;
+  }
+  return error === undefined
+    ? `${text}}`
+    : `${text}, :error ${printEdn(withLeadingKeyword(error))}}`;
 }
 
 function convertValue({ type, process, f, value }: HistoryEvent, workload = ''): unknown {
