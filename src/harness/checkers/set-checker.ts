@@ -20,13 +20,13 @@ type EventPosition = HistoryOperation['invoked'];
 interface Element {
   value: unknown;
   /** When the add was acknowledged or a read first returned the value, whichever came first. */
-  known?: EventPosition;
+  known: EventPosition | undefined;
   /**
    * The latest invocations of a read that returned the value and of a read that didn't
    * (`lastAbsent`).
    */
-  lastPresent?: EventPosition;
-  lastAbsent?: EventPosition;
+  lastPresent: EventPosition | undefined;
+  lastAbsent: EventPosition | undefined;
   /** The sequence number of the last completed read that returned the value. */
   lastRead: number;
   /**
@@ -75,9 +75,7 @@ export class SetChecker implements Checker {
     this.#finalReads.begin(operation);
     if (f === this.#addOperation) {
       const key = jsonKey(asked);
-      if (!this.#elements.has(key)) {
-        this.#elements.set(key, { value: asked, lastRead: 0, missingFrom: [] });
-      }
+      if (!this.#elements.has(key)) this.#elements.set(key, createElement(asked));
     } else if (isFinal) {
       this.#firstFinalReadIndex = Math.min(this.#firstFinalReadIndex, invoked.index);
     }
@@ -200,6 +198,18 @@ export class SetChecker implements Checker {
       }
     }
   }
+}
+
+/** Every read visits every element, so all properties are set here to give them one shape in V8. */
+function createElement(value: unknown): Element {
+  return {
+    value,
+    known: undefined,
+    lastPresent: undefined,
+    lastAbsent: undefined,
+    lastRead: 0,
+    missingFrom: [],
+  };
 }
 
 function describeMissing(missing: readonly Element[], isOnSomeNodes: boolean): string {
