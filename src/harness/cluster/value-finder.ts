@@ -68,20 +68,25 @@ export class ValueFinder {
 
   /** Returns the candidate client values at any depth of a message body or a nested value. */
   findCandidates(value: unknown): readonly unknown[] {
-    if (!isObjectOrArray(value)) return [];
+    const found: unknown[] = [];
+    this.#collectCandidates(value, found);
+    return found;
+  }
+
+  #collectCandidates(value: unknown, found: unknown[]): void {
+    if (!isObjectOrArray(value)) return;
     if (Array.isArray(value)) {
-      return value.some(isObjectOrArray)
-        ? value.flatMap((child) => [child, ...this.findCandidates(child)])
-        : value;
+      for (const child of value) {
+        found.push(child);
+        if (isObjectOrArray(child)) this.#collectCandidates(child, found);
+      }
+      return;
     }
-    const found: (readonly unknown[])[] = [];
     for (const name in value) {
       const child = (value as Record<string, unknown>)[name];
-      if (this.#valueFields.has(name) && !Array.isArray(child)) found.push([child]);
-      if (isObjectOrArray(child)) found.push(this.findCandidates(child));
+      if (this.#valueFields.has(name) && !Array.isArray(child)) found.push(child);
+      this.#collectCandidates(child, found);
     }
-    // Avoid a copy in the common case of a single array.
-    return found.length === 1 ? (found[0] as unknown[]) : found.flat();
   }
 }
 

@@ -32,7 +32,8 @@ const anyValueSchema = Type.Refine(
 
 function isSerializable(value: unknown, levels = MAX_DEPTH): boolean {
   if (typeof value !== 'object' || value === null) return value !== Infinity && value !== -Infinity;
-  return levels > 0 && Object.values(value).every((child) => isSerializable(child, levels - 1));
+  const children: unknown[] = Array.isArray(value) ? value : Object.values(value);
+  return levels > 0 && children.every((child) => isSerializable(child, levels - 1));
 }
 
 const eventSchema = Schema.Compile(

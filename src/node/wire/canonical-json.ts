@@ -8,7 +8,9 @@ import { restoreNumbers } from './exact-json.ts';
  * toCanonicalJson({ b: 1, a: 2 }) // '{"a":2,"b":1}'
  */
 export function toCanonicalJson(value: unknown): string {
-  return restoreNumbers(JSON.stringify(value, sortKeysReplacer));
+  // A replacer makes `JSON.stringify` several times slower.
+  const replacer = typeof value === 'object' ? sortKeysReplacer : undefined;
+  return restoreNumbers(JSON.stringify(value, replacer));
 }
 
 /**

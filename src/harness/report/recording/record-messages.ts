@@ -1,5 +1,6 @@
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import { ExactNumber } from '../../../node/wire/exact-json.ts';
 import { isClient } from '../../cluster/network/network.ts';
 import type { ValueFinder } from '../../cluster/value-finder.ts';
 import type { JournalLine } from '../../results/read-journal.ts';
@@ -52,6 +53,7 @@ export function recordMessages(
   span: { from: Microseconds; to: Microseconds };
   shown: ReadonlyMap<EndpointId, ReadonlySet<unknown>>;
 } {
+  const getKey = createKeyFunction(values);
   const sample = new EvenSample<RecordedMessage>(MAX_MESSAGES);
   const indexByKey = new Map([...values.keys()].map((key, index) => [key, index]));
   /**
@@ -73,7 +75,7 @@ export function recordMessages(
     const news: unknown[] = [];
     if (!nodeKeys || values.size === 0) return news;
     for (const value of finder.findCandidates(body)) {
-      const key = jsonKey(value);
+      const key = getKey(value);
       if (!nodeKeys.has(key) && (values.get(key)?.invokedAt ?? Infinity) <= time) news.push(key);
     }
     return news;
@@ -96,7 +98,7 @@ export function recordMessages(
     const replyValues = finder.findCandidates(body);
     if (!nodeKeys || replyValues.length <= nodeKeys.size) return;
     for (const value of replyValues) {
-      const key = jsonKey(value);
+      const key = getKey(value);
       if (values.has(key) && !nodeKeys.has(key)) recordValueAtNode(node, key, time);
     }
   };
@@ -146,6 +148,21 @@ export function recordMessages(
   const { list, total, oneIn } = sample;
   const messages = { list, before, total, oneIn };
   return { messages, span: { from: Math.min(first, last), to: last }, shown };
+}
+
+/**
+ * Returns a function that computes the `jsonKey` of a part of a message, to look it up in `values`.
+ * If clients added no arrays or objects, such parts can't match, so they are not serialized.
+ */
+export function createKeyFunction(
+  values: ReadonlyMap<unknown, unknown>,
+): (part: unknown) => unknown {
+  if ([...values.keys()].some((key) => typeof key === 'string' && /^[[{]/.test(key)))
+    return jsonKey;
+  return (part) =>
+    typeof part !== 'object' || part === null || part instanceof ExactNumber
+      ? jsonKey(part)
+      : undefined;
 }
 
 function formatBody(body: object): string {

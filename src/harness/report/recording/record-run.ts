@@ -11,7 +11,7 @@ import type { JournalLine } from '../../results/read-journal.ts';
 import { describeMessageLossCause } from '../../faults/message-loss.ts';
 import { findKillTime } from '../diagnosis/fault-queries.ts';
 import { CallRecorder } from './call-recorder.ts';
-import { recordMessages } from './record-messages.ts';
+import { createKeyFunction, recordMessages } from './record-messages.ts';
 import {
   type CounterAddition,
   type EvidenceOperation,
@@ -58,7 +58,8 @@ export function recordRun(run: SavedRunRecord, from = -Infinity): RecordedRun {
     ),
   });
   const { operations, values, valueCount, inQuestion, additions } = clients;
-  const finder = new ValueFinder((part) => values.has(jsonKey(part)));
+  const getKey = createKeyFunction(values);
+  const finder = new ValueFinder((part) => values.has(getKey(part)));
   const calls = new CallRecorder();
   const traffic = new TrafficSummary();
   const journal = run.messages();
