@@ -6,13 +6,13 @@ export function copyJson<T>(value: T): T {
   return copy(value, '', MAX_DEPTH) as T;
 }
 
-function copy(value: unknown, key: string, depth: number): unknown {
+function copy(value: unknown, key: string | number, depth: number): unknown {
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   // Adding 0 converts -0 to 0.
   if (typeof value === 'number') return Number.isFinite(value) ? value + 0 : null;
   if (typeof value !== 'object' || value === null) return copyViaStringify(value);
   if (hasToJson(value)) {
-    const jsonValue = value.toJSON(key);
+    const jsonValue = value.toJSON(String(key));
     return hasToJson(jsonValue) ? copyViaStringify(value) : copy(jsonValue, key, depth);
   }
   if (depth === 0) return copyViaStringify(value);
@@ -25,14 +25,15 @@ function copyArray(array: readonly unknown[], depth: number): unknown[] {
   const copied: unknown[] = [];
   for (let index = 0; index < array.length; index++) {
     const item = array[index];
-    copied.push(typeof item === 'string' ? item : (copy(item, `${index}`, depth - 1) ?? null));
+    copied.push(typeof item === 'string' ? item : (copy(item, index, depth - 1) ?? null));
   }
   return copied;
 }
 
 function copyObject(object: object, depth: number): object {
   const copied: Record<string, unknown> = {};
-  for (const key of Object.keys(object)) {
+  for (const key in object) {
+    if (!Object.prototype.hasOwnProperty.call(object, key)) continue;
     if (key === '__proto__') return copyViaStringify(object) as object;
     const item = copy((object as Record<string, unknown>)[key], key, depth - 1);
     if (item !== undefined) copied[key] = item;

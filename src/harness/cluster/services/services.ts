@@ -19,5 +19,5 @@ export const serviceNames = Object.keys(maelstromServices);
  * Returns whether an endpoint is a built-in Maelstrom service. Partitions don't affect services.
  */
 export function isService(id: EndpointId): boolean {
-  return Object.hasOwn(maelstromServices, id);
+  return serviceNames.includes(id);
 }

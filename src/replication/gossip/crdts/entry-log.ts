@@ -64,9 +64,10 @@ export class EntryLog<V extends LogState = ValueSet> implements ReplicatedLog {
     const ranges: EntryRange[] = [];
     let remaining = limit;
     for (const [origin, index] of this.#origins) {
+      if (remaining <= 0) break;
       const entries = this.#entries[index]!;
       const start = version[origin] ?? 0;
-      if (remaining <= 0 || start >= entries.length) continue;
+      if (start >= entries.length) continue;
       const values = entries.slice(start, remaining);
       ranges.push({ origin, upTo: start + values.length, values });
       remaining -= values.length;
