@@ -44,6 +44,14 @@ describe('toCanonicalJson', () => {
     expect(toCanonicalJson(first)).not.toBe(toCanonicalJson(second));
   });
 
+  // Stored idempotency records contain digests of this text, so it must never change.
+  it('puts integer keys first, applies toJSON, and handles undefined like JSON.stringify', () => {
+    const value = [undefined, { b: new Date(0), 10: 1, a: undefined, 9: { y: 1, x: 2 } }];
+    expect(toCanonicalJson(value)).toBe(
+      '[null,{"9":{"x":2,"y":1},"10":1,"b":"1970-01-01T00:00:00.000Z"}]',
+    );
+  });
+
   it('sorts properties by key only', () => {
     const first = { a: 'b,1', 'a,b': 1 };
     const second = { 'a,b': 1, a: 'b,1' };
