@@ -34,7 +34,8 @@ export function createTypedClient(
   const methods = Object.keys(service.requests).map((type) => [
     type,
     (fields: object = {}) => {
-      const body = { ...fields, type };
+      const body = { type, ...fields };
+      body.type = type; // A field can't override the request type.
       return client.ask(body, isRead(body));
     },
   ]);

@@ -183,11 +183,12 @@ export class ServiceClient {
         if (engine < 2 && !isIdempotent) engine = await this.#getEngineVersion(timeoutMs);
         const [first_incomplete = msgId] = this.#incomplete;
         const repeated_after_ms = Math.ceil(performance.now() - startedAt);
-        const requestBody = {
-          ...body,
-          ...(engine > 1 && { first_incomplete }),
-          ...(engine > 2 && indeterminateError !== undefined && { repeated_after_ms }),
-        };
+        const requestBody = Object.assign(
+          {},
+          body,
+          engine > 1 && { first_incomplete },
+          engine > 2 && indeterminateError !== undefined && { repeated_after_ms },
+        );
         return await this.#transport.call(requestBody, msgId, timeoutMs + holdMs, signal);
       } catch (error) {
         signal?.throwIfAborted();

@@ -1,5 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
+import { urlToHttpOptions } from 'node:url';
+import { memoizeByName } from '../../../node/wire/memoize-by-name.ts';
 
 export interface HttpRequest {
   method?: string;
@@ -9,25 +11,32 @@ export interface HttpRequest {
   signal?: AbortSignal | undefined;
 }
 
+const parseUrl = memoizeByName((url) => urlToHttpOptions(new URL(url)));
+
 /**
  * Sends an HTTP request with `node:http` or `node:https`, because `fetch` uses about eight times as
  * much CPU time.
  */
 export function sendByHttp(
   url: string,
-  { body, timeoutMs, signal, ...options }: HttpRequest,
+  { method, headers, body, timeoutMs, signal }: HttpRequest,
 ): Promise<{ status: number; text: string }> {
-  const { request } = new URL(url).protocol === 'https:' ? https : http;
+  const { protocol, hostname: host, port, path, auth } = parseUrl(url);
+  const { request } = protocol === 'https:' ? https : http;
+  // Node.js copies the options several times for each request, so pass only the necessary ones.
+  const options: http.RequestOptions = { protocol, host, port, path, method, headers };
+  if (auth) options.auth = auth;
+  if (signal) options.signal = signal;
   return new Promise((resolve, reject) => {
-    const outgoing = request(url, { ...options, ...(signal && { signal }) }, (response) => {
+    const outgoing = request(options, (response) => {
       const { statusCode: status = 0 } = response;
-      let text = '';
-      response.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-      response.once('end', () => resolve({ status, text })).once('error', reject);
+      const chunks: Buffer[] = [];
+      response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject);
+      response.on('end', () => resolve({ status, text: Buffer.concat(chunks).toString() }));
     });
     const onTimeout = () => outgoing.destroy(new Error(`timed out after ${timeoutMs} ms`));
     const timer = setTimeout(onTimeout, timeoutMs);
-    outgoing.once('close', () => clearTimeout(timer));
-    outgoing.once('error', reject).end(body);
+    outgoing.on('close', () => clearTimeout(timer));
+    outgoing.on('error', reject).end(body);
   });
 }
