@@ -151,7 +151,7 @@ export class ActorOwnership {
     }
     if (state !== before && command?.settled) deliverer?.applySettled(command.settled, state.sent);
     if (this.#session?.token !== state.token) this.#releaseOwnership();
-    void this.#acquireOwnership();
+    if (!this.#session) void this.#acquireOwnership();
   }
 
   stop(): void {
@@ -339,10 +339,12 @@ export class ActorOwnership {
     return this.#serveAsOwner(this.#session, request);
   }
 
-  async #serveAsOwner({ host, deliverer }: OwnerSession, request: OwnerRequest): Promise<object> {
+  #serveAsOwner({ host, deliverer }: OwnerSession, request: OwnerRequest): Promise<object> {
     if (request.type !== 'undelivered') return host.serve(request);
     const { limit = 100 } = request;
-    return { events: listUndelivered(await this.latest(), request, limit, deliverer) };
+    return this.latest().then((state) => ({
+      events: listUndelivered(state, request, limit, deliverer),
+    }));
   }
 
   /** Performs a linearizable read and returns a state that includes every acknowledged write. */

@@ -119,6 +119,7 @@ function checkPackedValues({
   packed?: unknown;
   at?: unknown;
 }): void {
+  if (packed === undefined && at === undefined) return;
   if (!['send', 'receive', 'start'].includes(type)) return;
   const packedFields = type === 'start' ? { input: packed, at } : { event: packed };
   for (const [name, text] of Object.entries(packedFields)) {

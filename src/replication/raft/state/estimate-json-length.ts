@@ -77,6 +77,7 @@ export function splitIntoBatches<T extends object>(
   maxCount: number,
   maxLength: number,
 ): T[][] {
+  if (list.length <= 1) return [[...list]];
   let batch: T[] = [];
   const batches = [batch];
   let remainingLength = maxLength;

@@ -65,8 +65,10 @@ export function createGroupCommit(
 const sumLengths = (items: readonly object[]) =>
   items.reduce((total: number, item) => total + estimateJsonLength(item), 0);
 
-const measureChange = ({ sent = [], ...rest }: PersistedChange) =>
-  estimateJsonLength(rest) + sumLengths(sent);
+const measureChange = (change: PersistedChange) =>
+  change.sent
+    ? estimateJsonLength({ ...change, sent: [] }) + sumLengths(change.sent)
+    : estimateJsonLength(change);
 
 /** Counts only new data, so that an actor that is already large can still process events. */
 function checkGrowth(

@@ -37,7 +37,7 @@ export async function handleActorCommand(
   const { machine, module, state, keep, now } = environment;
   const { id } = command;
   const actor = state().actors.get(id);
-  const previousResult = findPreviousResult(idempotencyRecord, state(), now());
+  const previousResult = findPreviousResult(idempotencyRecord, state(), now);
   // If an earlier attempt was unhandled and created no actor, there is no state to return, so
   // process the event again.
   if (previousResult?.taken || (previousResult && actor)) {

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { toCanonicalJson } from '../../../node/wire/canonical-json.ts';
 import type { ActorCommand } from '../actor-requests.ts';
+import type { PayloadFields } from '../serialization.ts';
 import type { ActorsState } from '../store/actors.ts';
 
 /** How long an earlier attempt of a request is assumed to remain in flight. */
@@ -27,14 +28,10 @@ export interface IdempotencyRecord {
 /**
  * Creates the idempotency record for a command, or returns `undefined` if the command has no key.
  */
-export function createIdempotencyRecord({
-  type,
-  id,
-  key,
-  ...fields
-}: ActorCommand): IdempotencyRecord | undefined {
+export function createIdempotencyRecord(command: ActorCommand): IdempotencyRecord | undefined {
+  const { type, id, key } = command;
   if (key === undefined) return undefined;
-  const { event, input, packed } = fields as Record<string, unknown>;
+  const { event, input, packed } = command as PayloadFields;
   const text = toCanonicalJson([type, event, input, packed]);
   const asked = hash('sha256', text, 'base64url').slice(0, 12);
   // JSON is unambiguous even though both strings can contain any character.
@@ -65,7 +62,7 @@ export const markAsUnhandled = (
 export function findPreviousResult(
   record: IdempotencyRecord | undefined,
   { keys, earlierKeys, erasure }: Pick<ActorsState, 'keys' | 'earlierKeys' | 'erasure'>,
-  now: number,
+  now: () => number,
 ): { taken: boolean; beganAt?: number } | undefined {
   if (!record) return undefined;
   const { key: storageKey } = record;
@@ -76,7 +73,7 @@ export function findPreviousResult(
   if (storedDigest === true) return { taken: true };
   if (storedDigest.startsWith(UNHANDLED_PREFIX)) {
     const [expiresAt, digest] = storedDigest.slice(UNHANDLED_PREFIX.length).split(' ');
-    return digest === record.asked && now < Number(expiresAt) ? { taken: false } : undefined;
+    return digest === record.asked && now() < Number(expiresAt) ? { taken: false } : undefined;
   }
   const [digest, beganAt] = storedDigest.split(' ');
   if (digest === record.asked) {

@@ -76,8 +76,7 @@ export class DeliverySequencer {
     at: number,
     cause: Cause,
     version = MIN_STORE_VERSION,
-  ): Delivery[] | undefined {
-    if (sent.length === 0) return undefined;
+  ): Delivery[] {
     if (version < MIN_STORE_VERSION) {
       const text =
         'Actors cannot send events to other actors until every node is upgraded to this maelstate release';

@@ -164,8 +164,8 @@ export function serializeActorState(
   allowTaggedJson = false,
   onLoss = () => {},
 ): string {
-  const { ended, ...allFields } = value as Partial<PersistedSystem>;
-  const definedFields = omitUndefined(allFields);
+  const { ended } = value as Partial<PersistedSystem>;
+  const definedFields = omitUndefined(value, 'ended');
   const json = ended?.size ? undefined : encodeTaggedJson(definedFields);
   if (json === definedFields) return JSON.stringify(json);
   if (json !== undefined && allowTaggedJson) return `${TAGGED_JSON_PREFIX}${JSON.stringify(json)}`;
@@ -358,9 +358,11 @@ function mapEntries<T, R>(fields: Iterable<[string, T]>, transform: (part: T, na
   return result;
 }
 
-/** Returns a copy of an object without its `undefined` properties. */
-function omitUndefined<T extends object>(fields: T): T {
+/** Returns a copy of an object without its `undefined` properties and the property `except`. */
+function omitUndefined<T extends object>(fields: T, except?: string): T {
   const result = {} as T;
-  for (const name in fields) if (fields[name] !== undefined) result[name] = fields[name];
+  for (const name in fields) {
+    if (fields[name] !== undefined && name !== except) result[name] = fields[name];
+  }
   return result;
 }
