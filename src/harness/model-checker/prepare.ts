@@ -62,7 +62,7 @@ export function prepareSearch(
       id,
       node + 1,
       nodeProgram,
-      setUp ? [init, { ...setUp, msg_id: 2 }] : [init],
+      setUp ? [init, Object.assign({}, setUp, { msg_id: 2 })] : [init],
     );
   };
   const symmetry = view?.symmetry && new Symmetry(view, ids.length);

@@ -72,7 +72,7 @@ export function createGossipContext<L extends ReplicatedLog>(
   const [hub] = sortNodeIds(input.nodeIds);
   const hubs = hub === undefined || hub === input.nodeId ? [] : [hub];
   const origin = `${input.nodeId}:${input.incarnation}`;
-  return { ...rest, ...stored, origin, budgetMs, hubs, followers: [], sentLog: stored.log };
+  return { origin, budgetMs, hubs, followers: [], sentLog: stored.log, ...rest, ...stored };
 }
 
 const getLinkId = (peer: EndpointId) => `link.${peer}`;

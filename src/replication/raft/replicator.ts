@@ -192,13 +192,13 @@ export function createReplicator(service: ReplicatedService, tunables: RaftTunab
   }).createMachine({
     id: 'replicator',
     context: ({ input }) => ({
-      ...input,
       nextIndex: getInitialNextIndex(input),
       matchIndex: 0,
       inFlight: [],
       isUrgent: false,
       snapshot: null,
       offset: 0,
+      ...input,
     }),
     initial: 'probing',
     always: { guard: 'isNextEntryCompacted', target: '.snapshotting' },

@@ -174,7 +174,7 @@ function getEntryBox(entry: Entry, isEntryCommitted = false): LogBox {
     const rejection = isEntryCommitted && rejectedEntries.has(entry) && { isRefused: true };
     cache.set(
       entry,
-      (box = { ...describeEntry(entry), isCommitted: isEntryCommitted, ...rejection }),
+      (box = { isCommitted: isEntryCommitted, ...describeEntry(entry), ...rejection }),
     );
   }
   return box;

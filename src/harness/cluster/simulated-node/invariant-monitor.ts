@@ -100,7 +100,7 @@ export class InvariantMonitor {
     }
     if (changedNodeId !== undefined) {
       const problem = this.#view.invariant?.(
-        [...this.#lastObserved].map(([id, { view }]) => ({ ...view, id })),
+        [...this.#lastObserved].map(([id, { view }]) => Object.assign({}, view, { id })),
       );
       this.#stateViolation =
         problem === undefined

@@ -387,9 +387,9 @@ export function createInitialRaftState(
     : { persistent: initialPersistent, applied: createInitialApplied(service) };
   const { isReadable, save } = getDefinitionForVersion(service, applied.versions.service);
   return {
+    givenNodeIds: input.nodeIds,
     ...input,
     nodeIds: getInitialMembers(persistent, input),
-    givenNodeIds: input.nodeIds,
     hasDisk: kept !== undefined,
     mayLackRecords: kept?.mayLackRecords === true,
     persistent,
