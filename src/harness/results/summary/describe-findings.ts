@@ -204,7 +204,8 @@ function formatProblemWithEvidence(
 }
 
 /** Compares node IDs numerically, so that `n2` sorts before `n10`. */
-const compareNodeIds = new Intl.Collator('en', { numeric: true }).compare;
+// Creating an `Intl.Collator` when the module loads would add 15 ms to every command.
+const compareNodeIds = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
 
 /**
  * The maximum number of evidence items per line. `MAX_LONG_FACTS` applies if an item has several
