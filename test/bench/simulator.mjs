@@ -1,6 +1,6 @@
 // `npm run bench -- simulator` measures the CPU time and memory of simulated tests. If
-// BENCH_AGAINST names another built checkout, runs alternate between the checkouts, and the table
-// includes the ratio of their CPU times.
+// BENCH_CONTROL names another built checkout, runs alternate between the checkouts, and the table
+// includes the ratios.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
@@ -11,7 +11,9 @@ import { alternate, median, medianRatio, printTable } from './support/compare.mj
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 5);
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
-const control = process.env.BENCH_AGAINST && resolve(process.env.BENCH_AGAINST);
+// BENCH_AGAINST is the old name of BENCH_CONTROL.
+const controlPath = process.env.BENCH_CONTROL ?? process.env.BENCH_AGAINST;
+const control = controlPath && resolve(controlPath);
 const usageReporter = new URL('support/leave-usage.mjs', import.meta.url);
 const folder = mkdtempSync(join(tmpdir(), 'bench-'));
 
@@ -41,17 +43,17 @@ const tests = {
   'broadcast: 25 nodes, 100 operations per second, 20 s + 10 s recovery': [
     'test --simulate',
     'broadcast',
-    '--node-count 25 --rate 100 --latency 100 --time-limit 20',
+    '--node-count 25 --rate 100 --latency 100 --time-limit 20 --seed 1',
   ],
   'broadcast: explore 60 runs of 5 nodes, 10 s + 10 s recovery': [
     'explore',
     'broadcast',
-    '--time-limit 10 --runs 60 --jobs 1',
+    '--time-limit 10 --runs 60 --jobs 1 --seed 1',
   ],
   'lin-kv: explore 30 runs of 5 nodes, 10 s + 10 s recovery': [
     'explore',
     'lin-kv',
-    '--time-limit 10 --runs 30 --jobs 1',
+    '--time-limit 10 --runs 30 --jobs 1 --seed 1',
   ],
 };
 // This test is slow, so it is opt-in.
@@ -75,15 +77,18 @@ try {
   const measured = await alternate(Object.fromEntries(measurements), ROUNDS);
   const getSamples = (build, name, metric) =>
     measured[`${build} ${name}`].map((usage) => usage[metric]);
-  const ratio = (name) =>
-    medianRatio(getSamples(repository, name, 'seconds'), getSamples(control, name, 'seconds'));
+  const cells = (name, metric, digits) => {
+    const samples = getSamples(repository, name, metric);
+    const ratio = control && medianRatio(samples, getSamples(control, name, metric)).toFixed(2);
+    return [median(samples).toFixed(digits), ...(ratio ? [ratio] : [])];
+  };
+  const ratioHeader = control ? ['control = 1'] : [];
   printTable([
-    ['test', 'CPU', 'peak memory', ...(control ? ['other build = 1'] : [])],
+    ['test', 'CPU seconds', ...ratioHeader, 'peak MiB', ...ratioHeader],
     ...Object.keys(tests).map((name) => [
       name,
-      `${median(getSamples(repository, name, 'seconds')).toFixed(2)} s`,
-      `${median(getSamples(repository, name, 'memory')).toFixed(0)} MiB`,
-      ...(control ? [ratio(name).toFixed(2)] : []),
+      ...cells(name, 'seconds', 2),
+      ...cells(name, 'memory', 0),
     ]),
   ]);
 } finally {

@@ -188,9 +188,9 @@ async function compare(title, measure) {
   );
   const getSamples = (name, key) => runs[name].map((result) => result[key] ?? 0);
   const formatSpeedRatio = (name, key) =>
-    medianRatio(getSamples('control: simple', key), getSamples(name, key)).toFixed(2);
+    medianRatio(getSamples('control: batched', key), getSamples(name, key)).toFixed(2);
   printTable([
-    ['node', 'median', 'speed, simple = 1', 'CPU', 'speed by CPU', 'peak memory'],
+    ['node', 'median', 'speed, batched = 1', 'CPU', 'speed by CPU', 'peak memory'],
     ...Object.keys(runs).map((name) => [
       name,
       `${median(getSamples(name, 'ms')).toFixed(0)} ms`,

@@ -1,5 +1,5 @@
-// Prints the CPU time per event, in microseconds, for a durable actor with a context of the given
-// size. `actors.mjs` runs it as `node large-context.mjs CHECKOUT BYTES CLIENTS`.
+// Prints the CPU time per event and the peak memory, as JSON, for a durable actor with a context of
+// the given size. `actors.mjs` runs it as `node large-context.mjs CHECKOUT BYTES CLIENTS`.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -39,7 +39,8 @@ await send(times / 4);
 const before = process.cpuUsage();
 await send(times);
 const { user, system } = process.cpuUsage(before);
-process.stdout.write(String((user + system) / times));
+const peakMiB = process.resourceUsage().maxRSS / 1024;
+process.stdout.write(JSON.stringify({ microseconds: (user + system) / times, peakMiB }));
 await baskets.close();
 rmSync(dataDir, { recursive: true });
 process.exit();

@@ -22,7 +22,15 @@ const FILL_CLIENTS = 256;
 /** Warm-up time before measuring. Writes take twice as long until V8 has optimized the code. */
 const WARM_SECONDS = Number(process.env.BENCH_WARM ?? 15);
 
-const HEADER = ['', 'writes per second', 'median ms', 'p99 ms', 'cluster CPU ms', 'client CPU ms'];
+const HEADER = [
+  '',
+  'writes per second',
+  'median ms',
+  'p99 ms',
+  'cluster CPU ms',
+  'client CPU ms',
+  'peak MiB',
+];
 
 const root = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'service-'));
 const print = (text) => process.stdout.write(`${text}\n`);
@@ -42,7 +50,11 @@ function hasEtcd() {
  * time per write.
  */
 async function measure(load, clients, keys) {
-  const { latencies, ms, cpuMs, clusterCpuMs } = await load({ clients, keys, seconds: SECONDS });
+  const { latencies, ms, cpuMs, clusterCpuMs, peakMiB } = await load({
+    clients,
+    keys,
+    seconds: SECONDS,
+  });
   const { length } = latencies;
   const getPercentile = (fraction) => latencies[Math.floor(fraction * length)];
   return {
@@ -51,6 +63,7 @@ async function measure(load, clients, keys) {
     slow: getPercentile(0.99),
     cpu: clusterCpuMs / length,
     client: cpuMs / length,
+    peakMiB,
   };
 }
 
@@ -84,6 +97,7 @@ async function compare(size, keys) {
       ...['median', 'slow', 'cpu', 'client'].map((metric) =>
         median(getSamples(kind, metric)).toFixed(2),
       ),
+      getSamples(kind, 'peakMiB').at(-1).toFixed(0),
     ]);
     print(`\nnodes: ${size}, clients: ${clients}, keys: ${keys}`);
     printTable([HEADER, ...rows]);
