@@ -1,8 +1,9 @@
 // `npm run bench -- throughput` measures a node's throughput and startup time against plain Node.js
-// nodes.
+// nodes, and against another built checkout if BENCH_CONTROL is set.
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
+import { resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { alternate, median, medianRatio, printTable } from './support/compare.mjs';
@@ -18,8 +19,10 @@ const TICKS_PER_SECOND = 100;
 const REPLY_MARKER = '"in_reply_to":';
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
+const { BENCH_CONTROL: control } = process.env;
 const nodes = {
   'bin/broadcast': path('../../bin/broadcast'),
+  ...(control && { 'control: checkout': resolvePath(control, 'bin/broadcast') }),
   'control: simple': path('nodes/simple.mjs'),
   'control: batched': path('nodes/batched.mjs'),
 };
@@ -114,7 +117,7 @@ function getCpuSeconds(pid) {
  * so they receive no acknowledgments.
  */
 async function runAcknowledged(file, cores) {
-  const isMaelstate = file === nodes['bin/broadcast'];
+  const isMaelstate = file.endsWith('bin/broadcast');
   let startedAt = 0;
   const child = spawn('taskset', ['-c', cores, process.execPath, file], {
     stdio: ['pipe', 'pipe', 'inherit'],
