@@ -27,9 +27,12 @@ export function findLostItems({ calls }: CallRecorder, mayOverwrite: boolean): F
     for (const [index, call] of keyCalls.entries()) {
       const request = call.reply.type === 'error' ? findOriginatingRequest(call) : undefined;
       if (!request || !hasSuccessReply(request)) continue;
-      const wasRetried = keyCalls
-        .slice(index + 1)
-        .some((later) => getWrittenValue(later) && later.pendingRequests.includes(request));
+      // A number, such as the next offset, can match an unrelated request by coincidence. Any of
+      // the pending requests may then be the one that retried.
+      const candidates = collectArrayElements(call.request.to) ? [request] : call.pendingRequests;
+      const isRetry = (later: ServiceCall) =>
+        getWrittenValue(later) && later.pendingRequests.some((other) => candidates.includes(other));
+      const wasRetried = keyCalls.slice(index + 1).some(isRetry);
       if (wasRetried) continue;
       const why = describeIgnoredCasFailure(call, request);
       ignoredCasFailures.add({ why: [why] }, why);

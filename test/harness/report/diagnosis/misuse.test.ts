@@ -96,6 +96,21 @@ it('findLostItems allows overwrites in a workload whose clients overwrite values
   );
 });
 
+const explainFailedCas = (lines: readonly string[]) =>
+  getReasons(findLostItems(recordScript(['n1 write 3', ...lines], { msg: 2 }), false));
+
+it('findLostItems reports a request that was acknowledged although its cas failed', () => {
+  expect(explainFailedCas(['c1 asks n0', 'n0 cas 1 2', 'n0 answers c1'])).toEqual([
+    expect.stringContaining('n0 still replied "add_ok"'),
+  ]);
+});
+
+it('findLostItems ignores a request that matches a retried cas of a counter by coincidence', () => {
+  expect(
+    explainFailedCas(['c1 asks n0', 'c2 reads n0', 'n0 cas 1 2', 'n0 answers c1', 'n0 cas 3 4']),
+  ).toEqual([]);
+});
+
 const add = (delta: number) => ({ delta });
 const explainSum = (lines: readonly string[], addFields: object, value: number) =>
   getReasons(diagnoseWrongSum(recordScript(lines, addFields), 'n0', value));
