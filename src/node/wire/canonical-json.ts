@@ -28,7 +28,7 @@ export function isSameJson(left: unknown, right: unknown): boolean {
 }
 
 /**
- * Returns a deep copy with sorted object keys. This is about twice as fast as passing a replacer to
+ * Returns a deep copy with sorted object keys. This is faster than passing a replacer to
  * `JSON.stringify`.
  */
 function sortKeys(input: unknown): unknown {

@@ -15,7 +15,8 @@ export function memoizeByName<T extends {}>(compute: (name: string) => T): (name
     if (cached !== undefined) return cached;
     const value = compute(name);
     if (cache.size === MAX_CACHED_NAMES) cache.clear();
-    if (name.length <= MAX_NAME_LENGTH) cache.set(name, value);
+    // Untyped node code can pass `undefined`, for example as a destination.
+    if (name?.length <= MAX_NAME_LENGTH) cache.set(name, value);
     return value;
   };
 }
