@@ -1,4 +1,3 @@
-import { hasToJson } from './copy-json.ts';
 import { restoreNumbers } from './exact-json.ts';
 
 /**
@@ -9,7 +8,9 @@ import { restoreNumbers } from './exact-json.ts';
  * toCanonicalJson({ b: 1, a: 2 }) // '{"a":2,"b":1}'
  */
 export function toCanonicalJson(value: unknown): string {
-  return restoreNumbers(JSON.stringify(sortKeys(value)));
+  // A replacer makes `JSON.stringify` several times slower.
+  const replacer = typeof value === 'object' ? sortKeysReplacer : undefined;
+  return restoreNumbers(JSON.stringify(value, replacer));
 }
 
 /**
@@ -27,18 +28,13 @@ export function isSameJson(left: unknown, right: unknown): boolean {
   return toCanonicalJson(left) === toCanonicalJson(right);
 }
 
-/**
- * Returns a deep copy with sorted object keys. This is faster than passing a replacer to
- * `JSON.stringify`.
- */
-function sortKeys(input: unknown): unknown {
-  const value = hasToJson(input) ? input.toJSON() : input;
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(sortKeys);
-  const keys = Object.keys(value);
-  if (keys.length === 0) return value;
-  // Assigning `__proto__` to an ordinary object would set its prototype.
-  const sorted = keys.includes('__proto__') ? Object.create(null) : {};
-  for (const key of keys.toSorted()) sorted[key] = sortKeys(value[key as never]);
-  return sorted;
+function sortKeysReplacer(_key: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  if (
+    Object.keys(value).every(
+      (name, index, names) => index === 0 || (names[index - 1] as string) < name,
+    )
+  )
+    return value;
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

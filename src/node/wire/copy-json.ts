@@ -41,7 +41,7 @@ function copyObject(object: object, depth: number): object {
   return copied;
 }
 
-export function hasToJson(value: unknown): value is { toJSON(key?: string): unknown } {
+function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
   return typeof (value as { toJSON?: unknown } | null | undefined)?.toJSON === 'function';
 }
 

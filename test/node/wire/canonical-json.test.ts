@@ -52,6 +52,12 @@ describe('toCanonicalJson', () => {
     );
   });
 
+  it('names a circular reference in its error', () => {
+    const value: { self?: unknown } = {};
+    value.self = value;
+    expect(() => toCanonicalJson(value)).toThrow(/circular/);
+  });
+
   it('sorts properties by key only', () => {
     const first = { a: 'b,1', 'a,b': 1 };
     const second = { 'a,b': 1, a: 'b,1' };
