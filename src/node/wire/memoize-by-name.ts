@@ -5,8 +5,8 @@ const MAX_CACHED_NAMES = 1000;
 const MAX_NAME_LENGTH = 100;
 
 /**
- * Memoizes a pure function of a name, such as a node ID, message type, or property name. The cache
- * is cleared when it is full.
+ * Memoizes a pure function of a short string that repeats often, such as a node ID, property name,
+ * or URL. The cache is cleared when it is full.
  */
 export function memoizeByName<T extends {}>(compute: (name: string) => T): (name: string) => T {
   const cache = new Map<string, T>();
@@ -14,9 +14,10 @@ export function memoizeByName<T extends {}>(compute: (name: string) => T): (name
     const cached = cache.get(name);
     if (cached !== undefined) return cached;
     const value = compute(name);
-    if (cache.size === MAX_CACHED_NAMES) cache.clear();
     // Untyped node code can pass `undefined`, for example as a destination.
-    if (name?.length <= MAX_NAME_LENGTH) cache.set(name, value);
+    if (name?.length > MAX_NAME_LENGTH) return value;
+    if (cache.size === MAX_CACHED_NAMES) cache.clear();
+    cache.set(name, value);
     return value;
   };
 }
