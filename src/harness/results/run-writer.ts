@@ -245,8 +245,8 @@ const MAX_BUFFERED_BYTES = 2 ** 26;
 const MAX_BATCH_LENGTH = 2 ** 16;
 
 /**
- * A file that is written as a stream, one line at a time. Lines that are added while the stream is
- * busy are combined, because each write to a stream has a fixed cost.
+ * A text file that is written as a stream. Lines that are added while the stream is busy are
+ * combined, because each write to a stream has a fixed cost.
  */
 class LineFile {
   readonly failure: Promise<never>;
@@ -265,7 +265,7 @@ class LineFile {
     });
   }
 
-  /** The number of buffered bytes. */
+  /** The approximate number of buffered bytes. */
   get waiting(): number {
     return this.#file.writableLength + this.#batch.length;
   }

@@ -72,6 +72,7 @@ export function createGossipContext<L extends ReplicatedLog>(
   const [hub] = sortNodeIds(input.nodeIds);
   const hubs = hub === undefined || hub === input.nodeId ? [] : [hub];
   const origin = `${input.nodeId}:${input.incarnation}`;
+  // The spreads come last so that all nodes' contexts share a hidden class in V8.
   return { origin, budgetMs, hubs, followers: [], sentLog: stored.log, ...rest, ...stored };
 }
 
@@ -123,7 +124,8 @@ function applyStoreResult(
   enqueue: Enqueue,
 ): void {
   const { stored, emitted } = result;
-  enqueue.assign(() => stored); // XState doesn't have to check a function's result for assigners.
+  // With an object, `assign` checks whether each property is a function. A callback skips that.
+  enqueue.assign(() => stored);
   for (const event of emitted) enqueue.emit(event);
   const { log = previousLog } = stored;
   if (log !== previousLog)

@@ -198,7 +198,7 @@ export function createReplicator(service: ReplicatedService, tunables: RaftTunab
       isUrgent: false,
       snapshot: null,
       offset: 0,
-      ...input,
+      ...input, // Last, so that all replicators' contexts share a hidden class in V8.
     }),
     initial: 'probing',
     always: { guard: 'isNextEntryCompacted', target: '.snapshotting' },

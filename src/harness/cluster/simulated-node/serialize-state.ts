@@ -90,7 +90,7 @@ function writeProperties(owner: object, ancestors: object[], options: SerializeO
   for (const key in owner) {
     if (!Object.prototype.hasOwnProperty.call(owner, key)) continue;
     const value = look(key, (owner as Record<string, unknown>)[key], owner);
-    const entry = getLabel(rename?.(key) ?? key) + write(value, ancestors, options);
+    const entry = formatCommaAndKey(rename?.(key) ?? key) + write(value, ancestors, options);
     if (toSort) toSort.push(entry);
     else text += entry;
   }
@@ -104,7 +104,7 @@ function joinUnordered(parts: string[], { rename }: SerializeOptions): string {
 
 // The same property names and IDs appear in every state.
 const quote = memoizeByName((text) => JSON.stringify(text));
-const getLabel = memoizeByName((name) => [',', JSON.stringify(name), ':'].join(''));
+const formatCommaAndKey = memoizeByName((name) => [',', JSON.stringify(name), ':'].join(''));
 
 function getClassName(value: object): string {
   const { name = '' } = (value as { constructor?: { name?: string } }).constructor ?? {};

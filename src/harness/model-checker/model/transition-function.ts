@@ -19,7 +19,7 @@ export interface TraceStep {
   event: number;
 }
 
-/** The verb of a step, or the source of a message. */
+/** The kind of a node event: a step such as `kill` or `fire`, or the delivery of a message. */
 type EventKind = NodeStep['verb'] | 'node message' | 'client request';
 
 /** The result of applying an event to a node state. */

@@ -27,8 +27,8 @@ export function findLostItems({ calls }: CallRecorder, mayOverwrite: boolean): F
     for (const [index, call] of keyCalls.entries()) {
       const request = call.reply.type === 'error' ? findOriginatingRequest(call) : undefined;
       if (!request || !hasSuccessReply(request)) continue;
-      // A number, such as the next offset, can match an unrelated request by coincidence. Any of
-      // the pending requests may then be the one that retried.
+      // A value without arrays, such as the next offset, can match an unrelated request by
+      // coincidence. Any of the pending requests may then be the one that retried.
       const candidates = collectArrayElements(call.request.to) ? [request] : call.pendingRequests;
       const isRetry = (later: ServiceCall) =>
         getWrittenValue(later) && later.pendingRequests.some((other) => candidates.includes(other));

@@ -104,7 +104,7 @@ export class BuiltinStep implements PreparedAction {
   }
 }
 
-/** Implements `emit` for an event object, which has nothing to resolve. Every reply takes this path. */
+/** Implements `enqueue.emit` for an event object, which has nothing to resolve. */
 export class EmitStep implements PreparedAction {
   readonly #event: AnyEventObject;
 

@@ -387,6 +387,7 @@ export function createInitialRaftState(
     : { persistent: initialPersistent, applied: createInitialApplied(service) };
   const { isReadable, save } = getDefinitionForVersion(service, applied.versions.service);
   return {
+    // If the spread came first, V8 would give each node's context its own hidden class.
     givenNodeIds: input.nodeIds,
     ...input,
     nodeIds: getInitialMembers(persistent, input),
