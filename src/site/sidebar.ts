@@ -4,7 +4,6 @@ import { toPagePath, type Repository } from './repository.ts';
 interface SidebarItem {
   text: string;
   link?: string;
-  collapsed?: boolean;
   items?: SidebarItem[];
 }
 
@@ -16,7 +15,11 @@ const SUBPAGE_LINKS: Record<string, RegExp> = {
   'docs/reference/api/README.md': /^\| \[`(.*?)`\]\((.*?)\)/gm,
 };
 
-/** Builds the sidebar from the documentation index, with one group for each of its sections. */
+/**
+ * Builds the sidebar from the documentation index, with one group for each of its sections. Groups
+ * are not collapsible, because VitePress renders that as nested buttons, which fail accessibility
+ * checks.
+ */
 export function createSidebar(repository: Repository): SidebarItem[] {
   function createItems(page: string, markdown: string, linkPattern: RegExp): SidebarItem[] {
     return [...markdown.matchAll(linkPattern)].map(([, text = '', link = '']) => {
@@ -26,7 +29,6 @@ export function createSidebar(repository: Repository): SidebarItem[] {
         text,
         link: `/${toPagePath(path).replace(/(index)?\.md$/, '')}`,
         ...(subpageLinks && {
-          collapsed: true,
           items: createItems(path, repository.read(path), subpageLinks),
         }),
       };
@@ -36,7 +38,6 @@ export function createSidebar(repository: Repository): SidebarItem[] {
   const [, ...sections] = repository.read(INDEX).split(/^## /m);
   return sections.map((section) => ({
     text: section.slice(0, section.indexOf('\n')),
-    collapsed: false,
     items: createItems(INDEX, section, /^- \[(.*?)\]\((.*?)\)/gm),
   }));
 }
