@@ -11,7 +11,7 @@ it.each(['g-counter', 'broadcast', 'lin-kv'])(
       encoding: 'utf8',
       env: { ...process.env, KILL_RUNS: '1', KILL_SECONDS: '10', KILL_NODES: node },
     });
-    expect([status, stdout]).toEqual([0, expect.stringMatching(/affected {2}\d+ nodes? killed/)]);
+    expect([status, stdout]).toEqual([0, expect.stringMatching(/effects {2}\d+ nodes? killed/)]);
   },
   120_000,
 );
