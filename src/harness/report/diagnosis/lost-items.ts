@@ -28,7 +28,7 @@ export function findLostItems({ calls }: CallRecorder, mayOverwrite: boolean): F
       const request = call.reply.type === 'error' ? findOriginatingRequest(call) : undefined;
       if (!request || !hasSuccessReply(request)) continue;
       // A value without arrays, such as the next offset, can match an unrelated request by
-      // coincidence. Any of the pending requests may then be the one that retried.
+      // coincidence. In that case, count a later write for any of the pending requests as a retry.
       const candidates = collectArrayElements(call.request.to) ? [request] : call.pendingRequests;
       const isRetry = (later: ServiceCall) =>
         getWrittenValue(later) && later.pendingRequests.some((other) => candidates.includes(other));
