@@ -20,6 +20,10 @@ describe('memoizeByName', () => {
     expect(compute).toHaveBeenCalledTimes(2);
   });
 
+  it('passes undefined from untyped code to the function instead of throwing', () => {
+    expect(memoizeByName(String)(undefined as never)).toBe('undefined');
+  });
+
   it('clears the cache when it exceeds 1,000 names', () => {
     const { compute, memoized } = createMemoized();
     for (let index = 0; index <= 1000; index++) memoized(`c${index}`);
