@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { getOptionDefaults, type NodeDefinition } from '../node/api/define-node.ts';
-import { bundleNode } from './bundle-node.ts';
+import { bundleNode } from './rolldown/bundle-node.ts';
 import { loadBuiltNode } from './load-node.ts';
 import { classifyNodeFile } from './node-file.ts';
 import { UsageError } from '../node/wire/usage-error.ts';

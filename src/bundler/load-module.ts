@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
-import { type Bundle, bundle, sourceMapOptions } from './bundle.ts';
+import { type Bundle, bundle, sourceMapOptions } from './rolldown/bundle.ts';
 import { UsageError } from '../node/wire/usage-error.ts';
 import { createTempDirectory } from './temp-directory.ts';
 

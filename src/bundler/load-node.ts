@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type NodeDefinition, getModuleNode } from '../node/api/define-node.ts';
-import { NODE_EXPORT_HINT, type Bundle } from './bundle.ts';
-import { bundleNode } from './bundle-node.ts';
+import { NODE_EXPORT_HINT, type Bundle } from './rolldown/bundle.ts';
+import { bundleNode } from './rolldown/bundle-node.ts';
 import { receiveNode } from './handover.ts';
 import { compileBundle, runUserCode, writeTempBundle } from './load-module.ts';
 import { classifyNodeFile } from './node-file.ts';

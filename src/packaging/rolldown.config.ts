@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { defineConfig, type Plugin } from 'rolldown';
 import { esmExternalRequirePlugin } from 'rolldown/plugins';
 import { builtinModules } from 'node:module';
-import { templates } from '../bundler/templates.ts';
+import { templates } from '../cli/commands/nodes/templates.ts';
 import { licensesPlugin } from './licenses.ts';
 
 const { dependencies, optionalDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
@@ -98,8 +98,8 @@ const cliBundle = defineConfig({
   input: {
     lab: 'src/cli/main.ts',
     'explore-worker': 'src/harness/fuzzer/explore-worker.ts',
-    typescript: 'src/bundler/typescript.ts',
-    'typescript-hooks': 'src/bundler/typescript-hooks.ts',
+    typescript: 'src/bundler/typescript/register.ts',
+    'typescript-hooks': 'src/bundler/typescript/hooks.ts',
   },
   platform: 'node',
   plugins: [...plugins, copyFiles],

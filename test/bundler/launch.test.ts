@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
-import { resolveLaunchCommand, parseBin } from '../../src/bundler/launch.ts';
+import { resolveLaunchCommand, parseBin } from '../../src/bundler/launch/launch.ts';
 
 const directory = realpathSync(mkdtempSync(join(tmpdir(), 'launch ')));
 afterAll(() => rmSync(directory, { recursive: true }));

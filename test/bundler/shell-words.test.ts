@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
-import { quoteForShell, splitWords } from '../../src/bundler/shell-words.ts';
+import { quoteForShell, splitWords } from '../../src/bundler/launch/shell-words.ts';
 import fc from '../support/fast-check.ts';
 
 /**

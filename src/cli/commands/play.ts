@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { bundlePlayer, type PlayerBundleInput } from '../../bundler/bundle-player.ts';
+import { bundlePlayer, type PlayerBundleInput } from '../../bundler/rolldown/bundle-player.ts';
 import { loadNode } from '../../bundler/load-node.ts';
 import { readChart } from '../../node/statechart/chart.ts';
 import type { PageChart } from '../../diagram/page-chart.ts';
@@ -17,7 +17,7 @@ import { findWorkload } from '../../harness/workloads/find-workload.ts';
 import { readText, writeText } from '../../harness/utils/text-file.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { openInBrowser } from '../test-runner/open-in-browser.ts';
-import { resolveLaunchCommand } from '../../bundler/launch.ts';
+import { resolveLaunchCommand } from '../../bundler/launch/launch.ts';
 import { ProcessHost } from '../../harness/cluster/hosts/process-host.ts';
 import { servePlayerSocket } from '../../harness/player/serve-player-socket.ts';
 import { createProcessNodeFactory } from '../../harness/player/process-nodes.ts';

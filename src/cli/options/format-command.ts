@@ -1,5 +1,5 @@
 import { isAbsolute, relative } from 'node:path';
-import { quoteForShell } from '../../bundler/shell-words.ts';
+import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import { toKebabCase } from '../../node/runtime/options/option-variable.ts';
 import type { NatsClusterAddress } from '../../harness/cluster/hosts/nats-host.ts';

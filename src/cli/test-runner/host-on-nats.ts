@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { LaunchCommand } from '../../bundler/launch.ts';
+import type { LaunchCommand } from '../../bundler/launch/launch.ts';
 import { packageFolder } from '../../package-folder.ts';
 import { createLog } from '../../node/runtime/log.ts';
 import { TEST_MODE_VARIABLE } from '../../transport/nats/subscribe-node.ts';

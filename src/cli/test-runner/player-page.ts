@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
-import { quoteForShell } from '../../bundler/shell-words.ts';
+import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import { isReplayableFailure, readRunFile } from '../../harness/results/saved-run.ts';
 import { packageFolder } from '../../package-folder.ts';
 import { commandLine } from '../terminal/command-name.ts';

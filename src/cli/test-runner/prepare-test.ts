@@ -1,4 +1,4 @@
-import { type LaunchCommand, resolveLaunchCommand } from '../../bundler/launch.ts';
+import { type LaunchCommand, resolveLaunchCommand } from '../../bundler/launch/launch.ts';
 import { loadNode } from '../../bundler/load-node.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import {

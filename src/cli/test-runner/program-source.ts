@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { quoteForShell } from '../../bundler/shell-words.ts';
+import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import { classifyNodeFile, readHead, readBuiltNodeSourcePath } from '../../bundler/node-file.ts';
 import { commandLine } from '../terminal/command-name.ts';
 

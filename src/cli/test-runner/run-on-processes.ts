@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { LaunchCommand } from '../../bundler/launch.ts';
+import type { LaunchCommand } from '../../bundler/launch/launch.ts';
 import { createRealClock } from '../../harness/cluster/time/clock.ts';
 import { NatsHost } from '../../harness/cluster/hosts/nats-host.ts';
 import { ProcessHost } from '../../harness/cluster/hosts/process-host.ts';

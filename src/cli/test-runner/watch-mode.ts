@@ -5,7 +5,7 @@ import { dirname, extname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import { splitWords } from '../../bundler/shell-words.ts';
+import { splitWords } from '../../bundler/launch/shell-words.ts';
 import type { TestOptions } from '../../harness/runner/test-options.ts';
 import { type Row, formatSummaryRows } from '../../harness/results/summary/format-rows.ts';
 import { assessChallenge } from '../../harness/challenges/assess.ts';

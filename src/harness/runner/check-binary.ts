@@ -1,8 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, extname } from 'node:path';
 import { readHead, parseShebang } from '../../bundler/node-file.ts';
-import { isExecutable, findProgramPath } from '../../bundler/launch.ts';
-import { quoteForShell } from '../../bundler/shell-words.ts';
+import { isExecutable, findProgramPath } from '../../bundler/launch/launch.ts';
+import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 
 /** The UTF-8 byte order mark, read as Latin-1. */

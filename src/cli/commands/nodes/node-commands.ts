@@ -1,7 +1,7 @@
 import { basename, extname } from 'node:path';
 import { type Command, Option } from 'commander';
 import type { DiagramFlags } from './diagram.ts';
-import { type Template, templates } from '../../../bundler/templates.ts';
+import { type Template, templates } from './templates.ts';
 import { starters } from './starters.ts';
 
 /** Adds the commands that write, draw and build nodes. */

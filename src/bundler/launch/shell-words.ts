@@ -1,4 +1,4 @@
-import { UsageError } from '../node/wire/usage-error.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
 
 /** Words that need no quotes. */
 const SAFE_WORD = /^[\w@%+=:,./-]+$/;

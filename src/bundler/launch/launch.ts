@@ -1,8 +1,8 @@
 import { accessSync, constants, existsSync, realpathSync } from 'node:fs';
 import { delimiter, extname, resolve } from 'node:path';
-import { ensureNodeBuilt, loadBuiltNode } from './load-node.ts';
-import { classifyNodeFile, readHead } from './node-file.ts';
-import { UsageError } from '../node/wire/usage-error.ts';
+import { ensureNodeBuilt, loadBuiltNode } from '../load-node.ts';
+import { classifyNodeFile, readHead } from '../node-file.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
 import { splitWords } from './shell-words.ts';
 
 /** The command that starts a node's process. */

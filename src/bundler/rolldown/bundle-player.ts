@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { PageChart } from '../diagram/page-chart.ts';
-import { packageFolder } from '../package-folder.ts';
-import { getRelativeImportPath } from './node-file.ts';
+import type { PageChart } from '../../diagram/page-chart.ts';
+import { packageFolder } from '../../package-folder.ts';
+import { getRelativeImportPath } from '../node-file.ts';
 import { bundle } from './bundle.ts';
 
 /** The node, workload, and scenarios to embed in an interactive player page. */

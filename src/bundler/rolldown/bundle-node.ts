@@ -7,8 +7,8 @@ import {
   importsNodeApi,
   sourceMapOptions,
 } from './bundle.ts';
-import { BUILT_NODE_MARKER } from './node-file.ts';
-import { packageFolder } from '../package-folder.ts';
+import { BUILT_NODE_MARKER } from '../node-file.ts';
+import { packageFolder } from '../../package-folder.ts';
 
 type BundleMode =
   /** Minified for fast startup. */

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import type { LoadFnOutput, LoadHookContext, ResolveHookContext } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { getMissingDependencyHint } from './missing-dependency-hint.ts';
+import { getMissingDependencyHint } from '../missing-dependency-hint.ts';
 
 const compiler = await import('rolldown/utils').catch((error: Error) => {
   // Without the compiler, fall back to the built-in type stripping of newer Node.js versions.

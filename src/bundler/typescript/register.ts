@@ -8,5 +8,5 @@ const { register, registerHooks } = nodeModule as typeof nodeModule & {
   registerHooks?: (hooks: object) => void;
 };
 process.setSourceMapsEnabled(true);
-if (registerHooks) registerHooks(await import('./typescript-hooks.ts'));
+if (registerHooks) registerHooks(await import('./hooks.ts'));
 else register('./typescript-hooks.js', import.meta.url);
