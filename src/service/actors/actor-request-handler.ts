@@ -32,7 +32,7 @@ import { listActors, type ListOptions } from './queries/list-actors.ts';
 import { SortedIds } from './queries/sorted-ids.ts';
 import { validateActorRequest, assertStateExists, createActorNotFoundError } from './errors.ts';
 import { deserializeActorState, type PersistedActor } from './system/persisted-actor.ts';
-import { needsEagerMigration } from './system/migrate.ts';
+import { needsEagerMigration } from './migration/migrate.ts';
 import { getErrorMessage } from './system/side-effects.ts';
 import { withDisplayLimit } from './values/display.ts';
 import { getRedactedNames } from './machine-module.ts';

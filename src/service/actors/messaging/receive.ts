@@ -12,7 +12,7 @@ import type {
 import { logRateLimited } from '../host/rate-limited-log.ts';
 import { decodePayload } from '../serialization.ts';
 import { checkCreateByEvent, validateActorRequest } from '../errors.ts';
-import { MigrationBlockedError } from '../migration/machine-change.ts';
+import { MigrationBlockedError } from '../system/restore.ts';
 import { renameDeliveredEvent } from '../migration/pending-events.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import { getActorStatus, machineDefinesEvent, stringifyStateValue } from '../system/states.ts';

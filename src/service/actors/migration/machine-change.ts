@@ -1,3 +1,4 @@
+import { MigrationBlockedError } from '../system/restore.ts';
 import type { MachineOutline } from './machine-outline.ts';
 import { getStateOutline, type RenameChain } from './renames.ts';
 
@@ -17,12 +18,6 @@ export interface MachineChange {
   nextPrefix: string;
   way: RenameChain;
 }
-
-/**
- * Thrown when an actor cannot run on the current machine version. The actor's status becomes
- * `waiting`.
- */
-export class MigrationBlockedError extends Error {}
 
 /**
  * Reports a state, child, timer, or pending event that has no match in the next machine version.

@@ -1,5 +1,6 @@
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 import type { PersistedSystem, Timer } from '../system/persisted-actor.ts';
+import type { PendingStateEntry } from '../system/enter-states.ts';
 import type { PersistedActorSnapshot } from '../system/system-actor.ts';
 import { type MachineChange, MigrationMismatchError } from './machine-change.ts';
 import { getMachineOutline, type MachineOutline, type StateOutline } from './machine-outline.ts';
@@ -13,17 +14,6 @@ import {
 } from './match-elements.ts';
 import { migrateDelayedEvents } from './pending-events.ts';
 import { resolveActiveStates } from './resolve-states.ts';
-
-/**
- * The work that remains for one actor after its snapshot is migrated. States are identified by
- * dotted paths.
- */
-export interface PendingStateEntry {
-  /** The states that the actor has already entered. Their entry actions must not run again. */
-  enteredStates: ReadonlySet<string>;
-  /** The completed states whose done event has not been raised yet. */
-  done: readonly string[];
-}
 
 /** The result of migrating an actor and its children to the next machine version. */
 export interface MigratedSystem {

@@ -2,7 +2,7 @@ import { isStateMachine } from '../../../node/xstate/internals.ts';
 import type { HostedActorsState } from '../host/host-environment.ts';
 import type { Delivery } from '../store/deliveries.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
-import { migrateActor, type MigrationTarget } from '../system/migrate.ts';
+import { migrateActor, type MigrationTarget } from './migrate.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import { type MachineChange, MigrationMismatchError } from './machine-change.ts';
 import { migrateSentEventType, renameDeliveredEvent } from './pending-events.ts';

@@ -1,6 +1,11 @@
-import { MigrationBlockedError } from '../migration/machine-change.ts';
 import { getErrorMessage } from './side-effects.ts';
 import { getChildActors, type SystemActor, type PersistedActorSnapshot } from './system-actor.ts';
+
+/**
+ * Thrown when an actor cannot run on the current machine version. The actor's status becomes
+ * `waiting`.
+ */
+export class MigrationBlockedError extends Error {}
 
 /** Returns an actor and all of its descendants as `[sessionId, actor]` pairs. */
 export function flattenActorTree(actor: SystemActor): [string, SystemActor][] {

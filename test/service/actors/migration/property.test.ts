@@ -212,7 +212,7 @@ test.each<[string, string, object]>([
   ],
   ['matches timers only by position', 'match-heuristics.ts', { matchTimers: matchByPosition }],
   ['drops the history value', 'migrate-history-value.ts', { migrateHistoryValue: () => ({}) }],
-  ['does not enter new regions', 'enter-states.ts', { enterStates: () => {} }],
+  ['does not enter new regions', '../system/enter-states.ts', { enterStates: () => {} }],
 ])(
   'the migration property detects an injected bug that %s',
   async (_, file, overrides) => {

@@ -1,28 +1,21 @@
 import { type AnyStateMachine, createMachine, matchesState, type StateValue } from 'xstate';
-import {
-  type MigratedSystem,
-  migrateSnapshot,
-  type PendingStateEntry,
-} from '../migration/migrate-snapshot.ts';
-import {
-  type MachineChange,
-  migrateConfigPath,
-  MigrationBlockedError,
-  MigrationMismatchError,
-} from '../migration/machine-change.ts';
+import { type MigratedSystem, migrateSnapshot } from './migrate-snapshot.ts';
+import type { PendingStateEntry } from '../system/enter-states.ts';
+import { type MachineChange, migrateConfigPath, MigrationMismatchError } from './machine-change.ts';
 import type { Charts } from '../store/charts.ts';
-import { getMachineOutline, type StateOutline } from '../migration/machine-outline.ts';
-import { hasNamedElement, RenameChain } from '../migration/renames.ts';
-import { getMachineChange } from '../migration/versions.ts';
+import { getMachineOutline, type StateOutline } from './machine-outline.ts';
+import { hasNamedElement, RenameChain } from './renames.ts';
+import { getMachineChange } from './versions.ts';
 import type { MachineModule, Migrate, Renamed } from '../machine-module.ts';
 import {
   deserializeActorState,
   type PersistedActor,
   serializeActorState,
-} from './persisted-actor.ts';
+} from '../system/persisted-actor.ts';
+import { MigrationBlockedError } from '../system/restore.ts';
 import { deriveStateRenames } from './derive-renames.ts';
-import { parseStatePath, stringifyStateValue, getStateTags } from './states.ts';
-import type { PersistedActorSnapshot } from './system-actor.ts';
+import { parseStatePath, stringifyStateValue, getStateTags } from '../system/states.ts';
+import type { PersistedActorSnapshot } from '../system/system-actor.ts';
 
 /**
  * The machine version that actors migrate to, its module exports, and the registered earlier

@@ -1,7 +1,17 @@
 import { type AnyMachineSnapshot, type AnyStateNode, raise, spawnChild } from 'xstate';
 import { forceTransitions } from '../../../node/xstate/internals.ts';
-import type { SystemActor } from '../system/system-actor.ts';
-import type { PendingStateEntry } from './migrate-snapshot.ts';
+import type { SystemActor } from './system-actor.ts';
+
+/**
+ * The work that remains for one actor after its snapshot is migrated. States are identified by
+ * dotted paths.
+ */
+export interface PendingStateEntry {
+  /** The states that the actor has already entered. Their entry actions must not run again. */
+  enteredStates: ReadonlySet<string>;
+  /** The completed states whose done event has not been raised yet. */
+  done: readonly string[];
+}
 
 /**
  * Enters the states that a migration added, which runs their entry actions and starts their
