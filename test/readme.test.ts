@@ -7,7 +7,8 @@ import { isThorough, some } from './support/runs.ts';
 import {
   parseCodeBlocks,
   applyDiff,
-  parseLabCommands,
+  bypassNpx,
+  parseShownCommands,
   parseAnchorLinks,
   parseAnchors,
   isPrinted,
@@ -47,6 +48,7 @@ function shortenCommand(line: string): string {
     .replace('--runs 1000', '--runs 2')
     .replaceAll(/--(nemesis(-interval)?|kill-nodes) \S+/g, '')
     .replace('--availability total', '')
+    .replace(/^npx maelstate /, 'bin/lab ')
     .replace(/^bin\/lab .*/, (command) => `${command} --seed 1`)
     .replaceAll(/(?<= |^)(bin|machines|test)\//g, `${root}/$1/`);
 }
@@ -209,7 +211,7 @@ describe('documented command output', () => {
 
 if (isThorough) {
   it('the documentation uses only commands and options that exist', async () => {
-    const shown = pages.flatMap((page) => parseLabCommands(readText(page)));
+    const shown = pages.flatMap((page) => parseShownCommands(readText(page)));
     const names = [...new Set(shown.map(({ name }) => name))];
     const unknown = names.map(async (name) => {
       const { stdout } = await runShell(`${root}/bin/lab ${name} --help`);
@@ -238,8 +240,10 @@ if (isThorough) {
 
 const verifiedCommands = new Set(examples.map(({ command }) => command));
 const runnable = [...new Set(pages.flatMap(getShellLines))]
-  .filter((line) => !verifiedCommands.has(line) && !/--bin [\w-]+\.ts/.test(line))
-  .filter((line) => / \| bin\/\w+$|^bin\/lab (test .*--simulate|explore)/.test(line));
+  .filter((line) => !verifiedCommands.has(bypassNpx(line)) && !/--bin [\w-]+\.ts/.test(line))
+  .filter((line) =>
+    / \| bin\/\w+$|^(bin\/lab|npx maelstate) (test .*--simulate|explore)/.test(line),
+  );
 
 describe('example commands without documented output', () => {
   it('include commands that can run in a test', () => {

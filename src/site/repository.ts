@@ -92,7 +92,7 @@ export class Repository {
   }
 }
 
-/** An example node that the documentation runs with `lab play`. */
+/** An example node that the documentation runs with `maelstate play`. */
 interface EmbeddedCluster {
   node: string;
   workload: string;
@@ -101,12 +101,12 @@ interface EmbeddedCluster {
 }
 
 /**
- * Parses a code block that consists of one `lab play` command. Returns `undefined` for other
+ * Parses a code block that consists of one `maelstate play` command. Returns `undefined` for other
  * blocks.
  */
 export function parsePlayCommand(commands: string): EmbeddedCluster | undefined {
   const match =
-    /^bin\/lab play -w (\S+) --bin machines\/(\S+)\/\2\.ts(?: --script machines\/\2\/scenarios\/\d+-(\S+)\.txt)?\n$/.exec(
+    /^npx maelstate play -w (\S+) --bin machines\/(\S+)\/\2\.ts(?: --script machines\/\2\/scenarios\/\d+-(\S+)\.txt)?\n$/.exec(
       commands,
     );
   if (!match) return undefined;

@@ -54,7 +54,9 @@ describe('the Gossip Glomers tutorial', () => {
   it('shows a command for every challenge', async () => {
     const { stdout } = await lab.run(['challenge']);
     const ids = [...stdout.matchAll(/^(\d\w?) /gm)].map(([, id]) => id);
-    const documentedIds = [...page.matchAll(/^bin\/lab challenge (\w+) /gm)].map(([, id]) => id);
+    const documentedIds = [...page.matchAll(/^npx maelstate challenge (\w+) /gm)].map(
+      ([, id]) => id,
+    );
     expect([...new Set(documentedIds)].toSorted()).toEqual(ids.toSorted());
   });
 });

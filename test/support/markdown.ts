@@ -24,11 +24,17 @@ export function getFileName({ language, text }: Block): string | undefined {
 
 /** A documented command, with the file that the reader created and the diff applied before it. */
 export interface CommandExample {
+  /** The command, rewritten by `bypassNpx` to run in a directory from `prepareClone`. */
   command: string;
   file?: Block;
   change?: Block;
   /** The documented output. */
   shown: string;
+}
+
+/** Rewrites `npx maelstate` to the executable that npx would run, which saves a second per command. */
+export function bypassNpx(command: string): string {
+  return command.replaceAll('npx maelstate', 'node_modules/.bin/maelstate');
 }
 
 /** Returns the commands that are followed by their output. A diff lasts until its section ends. */
@@ -39,7 +45,7 @@ export function parseExamples(text: string): CommandExample[] {
     let command = '';
     let change: Block | undefined;
     for (const block of parseCodeBlocks(section)) {
-      if (block.language === 'sh') command = block.text;
+      if (block.language === 'sh') command = bypassNpx(block.text);
       else if (block.language === 'diff') change = block;
       else if (getFileName(block) !== undefined) file = block;
       else if (block.language === 'text') {
@@ -64,7 +70,8 @@ export function isPrinted(line: string, output: string): boolean {
 
 /** Sets up a directory like a clone of the repository, adds the files, and applies the diff. */
 export function prepareClone(directory: string, files: readonly Block[], change?: Block): void {
-  mkdirSync(join(directory, 'node_modules'), { recursive: true });
+  mkdirSync(join(directory, 'node_modules/.bin'), { recursive: true });
+  symlinkSync(join(root, 'bin/lab'), join(directory, 'node_modules/.bin/maelstate'));
   cpSync(join(root, 'machines'), join(directory, 'machines'), { recursive: true });
   for (const name of ['bin', 'test']) symlinkSync(join(root, name), join(directory, name));
   symlinkSync(root, join(directory, 'node_modules/maelstate'));
@@ -136,14 +143,14 @@ export function parseAnchors(text: string): string[] {
   );
 }
 
-/** A `lab` subcommand and its flags, as shown in a page. */
+/** A `maelstate` subcommand and its flags, as shown in a page. */
 export interface ShownCommand {
   name: string;
   flags: string[];
 }
 
-/** Returns all `lab` commands in a page, even if they cannot run in a test. */
-export function parseLabCommands(text: string): ShownCommand[] {
+/** Returns all `maelstate` commands in a page, even if they cannot run in a test. */
+export function parseShownCommands(text: string): ShownCommand[] {
   const commands = text.matchAll(
     /(?:bin\/lab|npx maelstate|(?<=^|`)maelstate) ([a-z]+)\b([^`\n|&]*)/gm,
   );
