@@ -1,25 +1,49 @@
-/**
- * Generates the source of a test that replays a scenario and expects no violations.
- *
- * @param file The file name of the node's module.
- * @param workload A built-in workload name, or the import path of a custom workload, such as
- *   `./booking.ts`.
- * @param hasView Whether the node's module exports a `view`, which may define invariants.
- * @param runner The module that exports `it` and `expect`.
- */
+/** The module that exports a test runner's `it`. */
+export type TestRunnerModule = '@jest/globals' | 'vitest' | 'node:test';
+
+/** What a generated test imports and passes to `play()`. */
+export interface ScenarioTestSubject {
+  /** The file name of the node's module. */
+  file: string;
+  /** A built-in workload name, or the import path of a custom workload, such as `./booking.ts`. */
+  workload: string;
+  /** Whether the node's module exports a `view`, which may define invariants. */
+  hasView?: boolean;
+  /** The node's options that differ from their defaults. */
+  options?: Record<string, unknown> | undefined;
+}
+
+/** Generates the source of a test that replays a scenario and expects no violations. */
 export function generateScenarioTest(
-  { file, workload, hasView }: { file: string; workload: string; hasView?: boolean },
+  { file, workload, hasView, options = {} }: ScenarioTestSubject,
   choices: readonly string[],
-  runner: '@jest/globals' | 'vitest',
+  runner: TestRunnerModule,
 ): string {
   const isCustomWorkload = workload.startsWith('.');
-  return `import { expect, it } from '${runner}';
-import { play } from 'maelstate/testing';
-import node${hasView ? ', { view }' : ''} from './${file}';${isCustomWorkload ? `\nimport workload from '${workload}';` : ''}
-
-it('replays the scenario without violations', () => {
-  const choices = ${JSON.stringify(choices, null, 4).replace(/\n]$/, ',\n  ]')}.join('\\n');
-  expect(play({ node, ${hasView ? 'view, ' : ''}workload${isCustomWorkload ? '' : `: '${workload}'`}, choices })).toEqual([]);
-});
-`;
+  const usesAssert = runner === 'node:test';
+  const hasOptions = Object.keys(options).length > 0;
+  const properties = [
+    'node',
+    hasView && 'view',
+    hasOptions && 'options',
+    isCustomWorkload ? 'workload' : `workload: ${quote(workload)}`,
+    'choices',
+  ];
+  const lines = [
+    usesAssert && "import assert from 'node:assert/strict';",
+    `import { ${usesAssert ? '' : 'expect, '}it } from '${runner}';`,
+    "import { play } from 'maelstate/testing';",
+    `import node${hasView ? ', { view }' : ''} from ${quote(`./${file}`)};`,
+    isCustomWorkload && `import workload from ${quote(workload)};`,
+    '',
+    "it('replays the scenario without violations', async () => {",
+    hasOptions && `  const options = ${JSON.stringify(options)};`,
+    `  const choices = ${JSON.stringify(choices, null, 4).replace(/\n]$/, ',\n  ]')}.join('\\n');`,
+    `  const violations = await play({ ${properties.filter(Boolean).join(', ')} });`,
+    usesAssert ? '  assert.deepEqual(violations, []);' : '  expect(violations).toEqual([]);',
+    '});\n',
+  ];
+  return lines.filter((line) => typeof line === 'string').join('\n');
 }
+
+const quote = (text: string) => `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;

@@ -11,9 +11,9 @@ describe('generateScenarioTest', () => {
     'vitest',
   );
 
-  it('generates a test that passes for a correct node', () => {
+  it('generates a test that passes for a correct node', async () => {
     expect(text).toContain("from 'vitest'");
-    runGeneratedTest(text, gossip.default);
+    await runGeneratedTest(text, gossip.default);
   });
 
   it('imports a custom workload that is given as a path', () => {
@@ -26,8 +26,8 @@ describe('generateScenarioTest', () => {
     expect(customTest).toContain('play({ node, workload, choices })');
   });
 
-  it('generates a test that fails for a node that never gossips', () => {
+  it('generates a test that fails for a node that never gossips', async () => {
     const silentNode = gossip.default.provide({ actions: { tellNeighbours: () => {} } });
-    expect(() => runGeneratedTest(text, silentNode)).toThrow('lost');
+    await expect(runGeneratedTest(text, silentNode)).rejects.toThrow('lost');
   });
 });

@@ -1,12 +1,16 @@
+import assert from 'node:assert/strict';
 import { expect } from '@jest/globals';
 import { play } from 'maelstate/testing';
 
 /**
- * Runs the source of a test that `lab play` generated, using `node` instead of the node that it
+ * Runs the source of a test that `maelstate play` generated, using `node` instead of the node that it
  * imports.
  */
-export function runGeneratedTest(text: string, node: unknown): void {
+export async function runGeneratedTest(text: string, node: unknown, view?: unknown): Promise<void> {
   const code = text.replaceAll(/^import .*$/gm, '');
-  const test = new Function('it', 'expect', 'play', 'node', 'view', code);
-  test((_name: string, body: () => void) => body(), expect, play, node);
+  const test = new Function('it', 'expect', 'assert', 'play', 'node', 'view', code);
+  const bodies: (() => unknown)[] = [];
+  test((_name: string, body: () => unknown) => bodies.push(body), expect, assert, play, node, view);
+  expect(bodies).toHaveLength(1);
+  await bodies[0]?.();
 }

@@ -84,7 +84,7 @@ describeInChromium('the player in Chromium', () => {
     await press('Jest test');
     await press('Copied');
     const text: string = await page.evaluate('copied');
-    runGeneratedTest(text, gossip);
+    await runGeneratedTest(text, gossip);
     const buggyNode = gossip.provide({
       actions: {
         gossipToNeighbors: emit(({ context }) => ({
@@ -94,7 +94,7 @@ describeInChromium('the player in Chromium', () => {
         })),
       },
     });
-    expect(() => runGeneratedTest(text, buggyNode)).toThrow('lost');
+    await expect(runGeneratedTest(text, buggyNode)).rejects.toThrow('lost');
   });
 
   it('explains why a step is invalid', async () => {

@@ -1,0 +1,41 @@
+import { createRequire } from 'node:module';
+import { resolve, sep } from 'node:path';
+import type { TestRunnerModule } from '../../../harness/player/generate-test.ts';
+import { packageFolder } from '../../../package-folder.ts';
+
+export interface TestRunner {
+  name: 'jest' | 'vitest' | 'node';
+  module: TestRunnerModule;
+  /** Runs the test files that follow it. */
+  command: string;
+}
+
+export const testRunners = {
+  jest: {
+    name: 'jest',
+    module: '@jest/globals',
+    command: 'node --experimental-vm-modules node_modules/.bin/jest',
+  },
+  vitest: { name: 'vitest', module: 'vitest', command: 'npx vitest run' },
+  node: { name: 'node', module: 'node:test', command: 'node --import maelstate/typescript --test' },
+} satisfies Record<string, TestRunner>;
+
+/**
+ * Returns the test runner for a new test in `folder`: Vitest or Jest if it is installed, and
+ * otherwise the runner of Node.js. In a clone of this repository, Jest runs only the repository's
+ * own tests, so it is never chosen.
+ */
+export function detectTestRunner(folder: string): TestRunner {
+  if ((resolve(folder) + sep).startsWith(packageFolder + sep)) return testRunners.node;
+  const { vitest, jest, node } = testRunners;
+  return [vitest, jest].find(({ module }) => isInstalled(module, folder)) ?? node;
+}
+
+export function isInstalled(module: string, folder: string): boolean {
+  try {
+    createRequire(resolve(folder, 'any.js')).resolve(`${module}/package.json`);
+    return true;
+  } catch {
+    return false;
+  }
+}
