@@ -39,7 +39,7 @@ test('--restore bootstraps a new cluster from a backup and is ignored once the n
   writeFileSync(join(lab.folder, 'damaged'), saved);
   expect(await check('damaged')).toEqual([
     false,
-    'lab: damaged is incomplete and contains no data\n',
+    'maelstate: damaged is incomplete and contains no data\n',
   ]);
 
   const restoreArgs = [

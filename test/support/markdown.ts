@@ -71,7 +71,7 @@ export function isPrinted(line: string, output: string): boolean {
 /** Sets up a directory like a clone of the repository, adds the files, and applies the diff. */
 export function prepareClone(directory: string, files: readonly Block[], change?: Block): void {
   mkdirSync(join(directory, 'node_modules/.bin'), { recursive: true });
-  symlinkSync(join(root, 'bin/lab'), join(directory, 'node_modules/.bin/maelstate'));
+  symlinkSync(join(root, 'bin/maelstate'), join(directory, 'node_modules/.bin/maelstate'));
   cpSync(join(root, 'machines'), join(directory, 'machines'), { recursive: true });
   for (const name of ['bin', 'test']) symlinkSync(join(root, name), join(directory, name));
   symlinkSync(root, join(directory, 'node_modules/maelstate'));

@@ -1,25 +1,38 @@
-import { basename, delimiter, dirname, relative, resolve, sep } from 'node:path';
+import { basename, delimiter, dirname, join, relative, resolve, sep } from 'node:path';
+import { packageFolder } from '../../package-folder.ts';
 
-/** The name this command was called by: in the repository it is `bin/lab`. */
-export const commandName = basename(process.argv[1] ?? '') === 'lab' ? 'lab' : 'maelstate';
+/** The name of the command in help text and error messages. */
+export const commandName = 'maelstate';
 
-/** The command as the user typed it. */
-export const commandLine = resolveCommandName(
-  process.argv[1] ?? commandName,
-  process.cwd(),
-  process.env.PATH,
-);
+/** The start of a command line that the user can run from the working directory. */
+export const commandLine = resolveCommandLine({
+  executable: process.argv[1] ?? commandName,
+  workingFolder: process.cwd(),
+  packageFolder,
+  path: process.env.PATH ?? '',
+});
+
+interface Invocation {
+  /** The file that the user started. */
+  executable: string;
+  workingFolder: string;
+  packageFolder: string;
+  /** The value of the `PATH` environment variable. */
+  path: string;
+}
 
 /**
- * Returns the command that invokes an executable from `folder`: `npx NAME` for a project
- * dependency, the bare name if it is on the PATH, or a relative path.
+ * Returns `npx maelstate` in a project or a clone, and `maelstate` if the command is on the PATH.
+ * Anywhere else, npx would download another copy, so this returns the path of the executable.
  */
-export function resolveCommandName(executable: string, folder: string, path = ''): string {
-  const directory = dirname(executable);
-  if (directory.endsWith(`node_modules${sep}.bin`)) return `npx ${basename(executable)}`;
-  if (path.split(delimiter).some((entry) => entry && resolve(entry) === directory)) {
-    return basename(executable);
-  }
-  const relativePath = relative(folder, resolve(executable));
-  return relativePath.includes(sep) ? relativePath : `.${sep}${relativePath}`;
+export function resolveCommandLine(invocation: Invocation): string {
+  const directory = dirname(invocation.executable);
+  if (directory.endsWith(`node_modules${sep}.bin`)) return `npx ${commandName}`;
+  const isOnPath =
+    basename(invocation.executable) === commandName &&
+    invocation.path.split(delimiter).some((entry) => entry && resolve(entry) === directory);
+  if (isOnPath) return commandName;
+  const isInClone = `${invocation.workingFolder}${sep}`.startsWith(invocation.packageFolder + sep);
+  if (isInClone) return `npx ${commandName}`;
+  return relative(invocation.workingFolder, join(invocation.packageFolder, 'bin', commandName));
 }

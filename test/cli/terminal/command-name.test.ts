@@ -1,15 +1,26 @@
-import { describe, expect, it } from '@jest/globals';
-import { resolveCommandName } from '../../../src/cli/terminal/command-name.ts';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it } from '@jest/globals';
+import { resolveCommandLine } from '../../../src/cli/terminal/command-name.ts';
 
-describe('resolveCommandName', () => {
-  it.each([
-    ['/home/me/project/node_modules/.bin/maelstate', 'npx maelstate'],
-    ['/usr/local/bin/maelstate', 'maelstate'],
-    ['/home/me/project/bin/lab', 'bin/lab'],
-    ['/home/me/lab', '../lab'],
-    ['/home/me/project/lab', './lab'],
-  ])('resolves %s to %s', (executable, expected) => {
-    const path = '/home/me/project/node_modules/.bin:/usr/local/bin:/usr/bin';
-    expect(resolveCommandName(executable, '/home/me/project', path)).toBe(expected);
-  });
+const root = join(import.meta.dirname, '../../..');
+
+it.each([
+  ['/me/app/node_modules/.bin/maelstate', '/me/app', 'npx maelstate'],
+  ['/usr/local/bin/maelstate', '/me/app', 'maelstate'],
+  ['/me/clone/bin/lab', '/me/clone', 'npx maelstate'],
+  ['/me/clone/bin/lab', '/me/clone/machines', 'npx maelstate'],
+  ['/me/clone/bin/lab', '/me/clone-2', '../clone/bin/maelstate'],
+  ['/usr/local/bin/lab', '/me', 'clone/bin/maelstate'],
+])('%s in %s suggests commands that start with %s', (executable, workingFolder, expected) => {
+  const path = '/me/app/node_modules/.bin:/usr/local/bin:/usr/bin';
+  const invocation = { executable, workingFolder, packageFolder: '/me/clone', path };
+  expect(resolveCommandLine(invocation)).toBe(expected);
+});
+
+it('bin/lab calls itself maelstate in help and in errors', () => {
+  const options = { cwd: root, encoding: 'utf8' } as const;
+  expect(execFileSync('bin/lab', ['--help'], options)).toMatch(/^Usage: maelstate /);
+  const { stderr } = spawnSync('bin/lab', ['test', '–w'], options);
+  expect(stderr).toMatch(/^maelstate: /);
 });

@@ -69,7 +69,7 @@ describeOnNats('lab explore --nats', () => {
       const { status, stderr } = await lab.run(args);
       expect([status, stderr]).toEqual([
         254,
-        expect.stringMatching(/lab: Cannot store runs in JetStream/),
+        expect.stringMatching(/maelstate: Cannot store runs in JetStream/),
       ]);
     }
     await small.stop();
