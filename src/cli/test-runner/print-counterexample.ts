@@ -1,4 +1,5 @@
-import { basename, relative } from 'node:path';
+import { basename, dirname, relative } from 'node:path';
+import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import { getRelativeImportPath } from '../../bundler/node-file.ts';
 import type { ScenarioTarget } from '../../harness/stepper/stepper.ts';
 import { describeStep } from '../../harness/player/describe-step.ts';
@@ -7,16 +8,27 @@ import { Playback } from '../../harness/player/playback.ts';
 import { generateScenarioTest } from '../../harness/player/generate-test.ts';
 import { DEFAULT_STORE } from '../../harness/results/run-writer.ts';
 import { writeText } from '../../harness/utils/text-file.ts';
+import { detectTestRunner } from '../commands/nodes/test-runners.ts';
 import { commandLine } from '../terminal/command-name.ts';
 import { print, printRows } from '../terminal/print.ts';
 
 const DEFAULT_COUNTEREXAMPLE_FILE = `${DEFAULT_STORE}/wrong.txt`;
 
+/** How the node was loaded, so that a replay can load it in the same way. */
+interface CounterexampleSource {
+  bin: string;
+  /** The node's command-line arguments. */
+  args: readonly string[];
+  /** The node's option values that differ from their defaults. */
+  options: Record<string, unknown>;
+  output?: string;
+}
+
 /** Prints a counterexample, and saves it as a replayable script and as a regression test. */
 export async function printCounterexample(
   choices: readonly string[],
   subject: ScenarioTarget,
-  { bin, output = DEFAULT_COUNTEREXAMPLE_FILE }: { bin: string; output?: string },
+  { bin, args, options, output = DEFAULT_COUNTEREXAMPLE_FILE }: CounterexampleSource,
 ): Promise<void> {
   const { view, workload } = subject;
   const playback = new Playback(subject);
@@ -34,13 +46,15 @@ export async function printCounterexample(
     file: basename(bin),
     workload: workload.module ? getRelativeImportPath(bin, workload.module) : workload.name,
     hasView: view !== undefined,
+    options,
   };
-  writeText(test, generateScenarioTest(about, choices, '@jest/globals'));
+  writeText(test, generateScenarioTest(about, choices, detectTestRunner(dirname(bin)).module));
   print(`\n${script}\n`);
   const name = workload.module ? relative('', workload.module) : workload.name;
-  const play = `${commandLine} play -w ${name} --bin ${relative('', bin)} --script ${output}`;
+  const words = ['play', '-w', name, '--bin', relative('', bin), '--script', output];
+  if (args.length > 0) words.push('--', ...args);
   printRows([
-    ['replay', play, 'copy'],
+    ['replay', `${commandLine} ${words.map(quoteForShell).join(' ')}`, 'copy'],
     ['test', `${test} is a regression test; move it next to the node`],
   ]);
 }

@@ -1,5 +1,5 @@
 import { Command, CommanderError, Option } from 'commander';
-import type { NodeDefinition, NodeProgram } from '../../api/define-node.ts';
+import { getOptionDefaults, type NodeDefinition, type NodeProgram } from '../../api/define-node.ts';
 import { createInspectOption } from './inspect-option.ts';
 import { createSchemaOptions } from './schema-options.ts';
 import { getOptionEnvName } from './option-variable.ts';
@@ -11,6 +11,8 @@ export interface ConfiguredNode extends NodeProgram {
   inspectUrl?: string;
   /** The data directory, if `--data-dir` is set. */
   dataDir?: string;
+  /** The option values that differ from their defaults. */
+  changedOptions: Record<string, unknown>;
 }
 
 /**
@@ -41,8 +43,13 @@ export function parseNodeArguments(
   const { inspect, dataDir, ...values } = command
     .parse(args, { from: 'user' })
     .opts<{ inspect?: string; dataDir?: string }>();
+  const defaults = getOptionDefaults(options);
+  const changed = Object.entries(values).filter(
+    ([key, value]) => JSON.stringify(value) !== JSON.stringify(defaults[key]),
+  );
   return {
     ...definition.create(values),
+    changedOptions: Object.fromEntries(changed),
     ...(inspect && { inspectUrl: inspect }),
     ...(dataDir && { dataDir }),
   };
