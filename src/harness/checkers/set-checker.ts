@@ -36,9 +36,19 @@ interface Element {
   missingFrom: number[];
 }
 
+/** An entry of the `worst-stale` figure. */
+export interface StaleValue {
+  element: unknown;
+  'stable-latency': number;
+  known: EventPosition;
+  'last-absent': EventPosition;
+}
+
 /** Duplicated or unexpected values, with the processes that read them. */
 type UnexpectedValues = Map<unknown, { value: unknown; process: number[] }>;
 
+/** The number of values in `worst-stale`, as in Jepsen. */
+const WORST_STALE_COUNT = 8;
 const QUANTILES = [0, 0.5, 0.95, 0.99, 1];
 const NANOSECONDS_PER_MS = 1e6;
 /** Describes the stable latency. It follows a duration in messages. */
@@ -132,6 +142,8 @@ export class SetChecker implements Checker {
         'never-read-count': neverRead.length,
         'never-read': getSortedValues(neverRead),
         ...(latencies && { 'stable-latencies': latencies }),
+        ...(lost.length > 0 && { 'lost-latencies': computeQuantiles(lost.map(getLostLatency)) }),
+        ...getStaleFigures(stable),
       },
       summary: [
         ['values', `${elements.length} added: ${breakdown}, ${neverRead.length} never read`],
@@ -312,12 +324,32 @@ function isLost({ known, lastPresent, lastAbsent }: Element): boolean {
   return (lastPresent?.index ?? -1) < lastAbsent.index && known.index < lastAbsent.index;
 }
 
-/**
- * Returns the whole milliseconds from when the value became known to the last read that omitted it.
- */
-function getStableLatency({ known, lastAbsent }: Element): number {
-  if (!known || !lastAbsent) return 0;
-  return Math.floor(Math.max(0, lastAbsent.time + 1 - known.time) / NANOSECONDS_PER_MS);
+/** Returns the whole milliseconds from when a value became known until just after a read. */
+function getLatency(known: EventPosition | undefined, read: EventPosition | undefined): number {
+  if (!known || !read) return 0;
+  return Math.floor(Math.max(0, read.time + 1 - known.time) / NANOSECONDS_PER_MS);
+}
+
+const getStableLatency = ({ known, lastAbsent }: Element) => getLatency(known, lastAbsent);
+const getLostLatency = ({ known, lastPresent }: Element) => getLatency(known, lastPresent);
+
+/** Describes the stable values that a read omitted after they were known. */
+function getStaleFigures(stable: readonly Element[]) {
+  const stale = sortByValue(stable.filter((element) => getStableLatency(element) > 0));
+  const byLatency = stale.toSorted((a, b) => getStableLatency(a) - getStableLatency(b));
+  return {
+    'stale-count': stale.length,
+    stale: stale.map(({ value }) => value),
+    'worst-stale': byLatency
+      .slice(-WORST_STALE_COUNT)
+      .toReversed()
+      .map((element): StaleValue => ({
+        element: element.value,
+        'stable-latency': getStableLatency(element),
+        known: element.known!,
+        'last-absent': element.lastAbsent!,
+      })),
+  };
 }
 
 function computeQuantiles(latencies: number[]): Record<string, number> {
@@ -331,9 +363,12 @@ function describeLatencies({ 0.5: median, 0.95: p95, 1: longest }: Record<string
   return `reads were stale for ${median} ms (median), ${p95} ms (p95), ${longest} ms (max)`;
 }
 
-function getSortedValues(elements: Element[]): unknown[] {
-  const values = elements.map(({ value }) => value);
-  return values.every((value) => typeof value === 'number')
-    ? values.toSorted((a, b) => a - b)
-    : values;
+function sortByValue(elements: readonly Element[]): readonly Element[] {
+  return elements.every(({ value }) => typeof value === 'number')
+    ? elements.toSorted((a, b) => Number(a.value) - Number(b.value))
+    : elements;
+}
+
+function getSortedValues(elements: readonly Element[]): unknown[] {
+  return sortByValue(elements).map(({ value }) => value);
 }

@@ -55,6 +55,21 @@ export function openTranscript(folder: string, workload: () => Workload): Transc
 }
 
 /**
+ * Returns the events with the given indices from a history that this harness wrote. An event's index
+ * is its line number, counted from 0, so the other lines aren't parsed.
+ */
+export function findEvents(file: string, indices: ReadonlySet<number>): Map<number, HistoryEvent> {
+  const events = new Map<number, HistoryEvent>();
+  let index = 0;
+  for (const line of readLines(file, String)) {
+    if (events.size === indices.size) break;
+    if (indices.has(index)) events.set(index, parseExact(line) as HistoryEvent);
+    index++;
+  }
+  return events;
+}
+
+/**
  * Reads a run's send and delivery records in chronological order.
  *
  * @throws UsageError if the file can't be read or contains an invalid record

@@ -26,6 +26,17 @@ class Collection {
   }
 }
 
+/** A Clojure record, such as `#jepsen.history.Op{:index 1}`. */
+export class TaggedMap {
+  readonly tag: string;
+  readonly map: Map<unknown, unknown>;
+
+  constructor(name: string, fields: object) {
+    this.tag = `#${name}`;
+    this.map = keywordMap(fields);
+  }
+}
+
 /** Returns the keyword `:name`. Any value that isn't a valid keyword name is returned unchanged. */
 export function keyword(name: unknown): unknown {
   return typeof name === 'string' && KEYWORD_NAME.test(name) ? new Literal(`:${name}`) : name;
@@ -65,6 +76,7 @@ export function printEdn(value: unknown): string {
   if (value instanceof Literal || value instanceof ExactNumber) return value.text;
   if (Array.isArray(value)) return `[${printItems(value)}]`;
   if (value instanceof Collection) return value.open + printItems(value.items) + value.close;
+  if (value instanceof TaggedMap) return value.tag + printEdn(value.map);
   if ('toJSON' in value && typeof value.toJSON === 'function') return printEdn(value.toJSON());
   const entries = value instanceof Map ? [...value] : definedEntries(value);
   return `{${entries.map(([key, item]) => `${printEdn(key)} ${printEdn(item)}`).join(', ')}}`;
@@ -80,6 +92,8 @@ export function prettyPrintEdn(value: unknown, column = 0): string {
   const line = printEdn(value);
   if (column + line.length <= LINE_WIDTH) return line;
 
+  if (value instanceof TaggedMap)
+    return value.tag + prettyPrintEdn(value.map, column + value.tag.length);
   if (value instanceof Map) {
     const entries = [...value].map(([key, item]) => {
       const prefix = `${printEdn(key)} `;

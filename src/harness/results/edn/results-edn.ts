@@ -3,7 +3,9 @@
 import { parseExact } from '../../../node/wire/exact-json.ts';
 import type { Validity } from '../../checkers/finding.ts';
 import type { OutcomeCounts, Results } from '../../checkers/checker.ts';
-import { float, keyword, keywordMap, list, prettyPrintEdn, set } from './print-edn.ts';
+import type { StaleValue } from '../../checkers/set-checker.ts';
+import type { HistoryEvent } from '../../history/history.ts';
+import { float, keyword, keywordMap, list, prettyPrintEdn, set, TaggedMap } from './print-edn.ts';
 
 /** The number of delivered messages, split into client traffic and traffic between servers. */
 export interface ReceivedCounts {
@@ -18,12 +20,17 @@ interface RunSummary {
   validity: Validity;
   results: Results;
   received: ReceivedCounts;
+  findEvents: FindEvents;
 }
+
+/** Returns the history events that have the given indices. */
+type FindEvents = (indices: ReadonlySet<number>) => ReadonlyMap<number, HistoryEvent>;
 
 type WorkloadResults = Results['workload'];
 
 /** Formats the results of a run as the contents of Maelstrom's `results.edn`. */
-export function formatResultsAsEdn({ workload, validity, results, received }: RunSummary): string {
+export function formatResultsAsEdn(summary: RunSummary): string {
+  const { workload, validity, results, received, findEvents } = summary;
   const { stats, availability, net } = results;
   const alwaysValid = createSection({ 'valid?': true });
   const byF = Object.entries(stats['by-f']).map(([f, counts]) => [
@@ -47,7 +54,7 @@ export function formatResultsAsEdn({ workload, validity, results, received }: Ru
       'ok-fraction': float(availability['ok-fraction']),
     }),
     net: net && convertNet(net, received, stats.count > 0),
-    workload: createSection(convertResults(results.workload)),
+    workload: createSection(convertResults(results.workload, findEvents)),
     'valid?': validity,
   });
   return `${prettyPrintEdn(edn)}\n`;
@@ -93,7 +100,7 @@ function convertNet(
 }
 
 const toList = (values: unknown) => list(values as unknown[]);
-const toKeywords = (names: unknown) => (names as string[]).map(keyword);
+const toKeywords = (names: unknown = []) => (names as string[]).map(keyword);
 
 /**
  * Converts an object whose keys are serialized JSON, such as `"0.5"`, to a map with the parsed
@@ -103,20 +110,64 @@ function parseKeys(object: unknown): Map<unknown, unknown> {
   return new Map(Object.entries(object as object).map(([key, value]) => [parseExact(key), value]));
 }
 
-function convertSetResults(workloadResults: WorkloadResults): WorkloadResults {
-  const latencies = workloadResults['stable-latencies'];
+/** JavaScript objects list the integer keys 0 and 1 first, so the quantiles must be sorted again. */
+function convertQuantiles(quantiles: unknown): unknown {
+  return (
+    quantiles && new Map([...parseKeys(quantiles)].toSorted(([a], [b]) => Number(a) - Number(b)))
+  );
+}
+
+function convertSetResults(
+  workloadResults: WorkloadResults,
+  findEvents: FindEvents,
+): WorkloadResults {
   return {
+    'worst-stale': convertStaleValues(workloadResults['worst-stale'] as StaleValue[], findEvents),
+    // Jepsen 0.3.7 never counts a duplicate. The `repeated` finding reports them.
+    'duplicated-count': 0,
     'valid?': workloadResults['valid?'],
     'lost-count': workloadResults['lost-count'],
     lost: toList(workloadResults['lost']),
     'stable-count': workloadResults['stable-count'],
+    'stale-count': workloadResults['stale-count'],
+    stale: toList(workloadResults['stale']),
     'never-read-count': workloadResults['never-read-count'],
-    // JavaScript objects list the integer keys 0 and 1 first, so sort the quantiles again.
-    'stable-latencies':
-      latencies && new Map([...parseKeys(latencies)].toSorted(([a], [b]) => Number(a) - Number(b))),
+    'stable-latencies': convertQuantiles(workloadResults['stable-latencies']),
     'attempt-count': workloadResults['attempt-count'],
+    'lost-latencies': convertQuantiles(workloadResults['lost-latencies']),
     'never-read': toList(workloadResults['never-read']),
+    duplicated: new Map(),
   };
+}
+
+function convertStaleValues(values: readonly StaleValue[], findEvents: FindEvents): unknown {
+  const events = findEvents(
+    new Set(values.flatMap((stale) => [stale.known.index, stale['last-absent'].index])),
+  );
+  const toOperation = ({ index }: StaleValue['known']) => {
+    const { time, type, process, f, value = null, 'final?': isFinal } = events.get(index)!;
+    return new TaggedMap('jepsen.history.Op', {
+      index,
+      time,
+      type: keyword(type),
+      process,
+      f: keyword(f === 'read' ? f : 'add'), // Maelstrom checks a broadcast as an add.
+      value,
+      'final?': isFinal,
+    });
+  };
+  return list(
+    values.map((stale) =>
+      keywordMap({
+        element: stale.element,
+        outcome: keyword('stable'),
+        'stable-latency': stale['stable-latency'],
+        'lost-latency': null,
+        known: toOperation(stale.known),
+        'last-absent': toOperation(stale['last-absent']),
+      }),
+    ),
+  );
 }
 
 function convertCounterResults(workloadResults: WorkloadResults): WorkloadResults {
@@ -149,11 +200,18 @@ function convertRegisterResults(workloadResults: WorkloadResults): WorkloadResul
   };
 }
 
+/** Elle adds `-item` to cycles that have no predicate reads, and Maelstrom's workloads have none. */
+function toElleName(type: string): string {
+  if (type === 'undecided') return 'cycle-search-timeout';
+  return type.replace(/^G-(single|nonadjacent)/, '$&-item');
+}
+
 function convertTransactionResults(workloadResults: WorkloadResults): WorkloadResults {
   if (workloadResults['valid?'] === true) return { 'valid?': true };
+  const types = (workloadResults['anomaly-types'] ?? []) as string[];
   return {
     'valid?': workloadResults['valid?'],
-    'anomaly-types': list(toKeywords(workloadResults['anomaly-types'])),
+    'anomaly-types': list(toKeywords(types.map(toElleName).toSorted())),
     not: set(toKeywords(workloadResults['not'])),
     'also-not': set(toKeywords(workloadResults['also-not'])),
   };
@@ -169,7 +227,7 @@ function convertUniqueIdResults(workloadResults: WorkloadResults): WorkloadResul
  */
 const RESULT_CONVERTERS = new Map<
   string | undefined,
-  (workloadResults: WorkloadResults) => WorkloadResults
+  (workloadResults: WorkloadResults, findEvents: FindEvents) => WorkloadResults
 >([
   ['broadcast', convertSetResults],
   ['g-set', convertSetResults],

@@ -9,6 +9,7 @@ import type { HistoryEvent } from '../../../../src/harness/history/history.ts';
 import { checkHistory } from '../../../../src/harness/results/check-history.ts';
 import { formatEventAsEdn } from '../../../../src/harness/results/edn/history-edn.ts';
 import { formatResultsAsEdn } from '../../../../src/harness/results/edn/results-edn.ts';
+import { findEvents } from '../../../../src/harness/results/read-journal.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
 import { findWorkload } from '../../../../src/harness/workloads/find-workload.ts';
 import { parseExact } from '../../../../src/node/wire/exact-json.ts';
@@ -38,7 +39,7 @@ function listKeyPaths(value: unknown, path: string[] = []): string[] {
 
 /** The keys under `:workload` that Maelstrom writes and we omit. */
 const OMITTED_KEYS = {
-  broadcast: ['worst-stale', 'duplicated-count', 'stale-count', 'stale', 'duplicated'],
+  broadcast: [],
   echo: ['errors'],
   kafka: [
     'worst-realtime-lag time',
@@ -91,6 +92,21 @@ describe('the EDN files of a run', () => {
     expect(shell('grep -A 4 :stable-latencies')).toContain(`{${latencies.join(', ')}},`);
   });
 
+  it('quotes the history in :worst-stale, with the highest latency first', async () => {
+    await simulate('simple-gossip', 'broadcast', '--latency 100');
+    const { workload } = parseEdn(readLatest('results.edn')) as any;
+    const history = readLatest('history.edn').trimEnd().split('\n').map(parseEdn) as any[];
+    const worst: any[] = workload['worst-stale'];
+    const latencies = worst.map((stale) => stale['stable-latency']);
+    expect(worst).toHaveLength(8);
+    expect(latencies[0]).toBe(workload['stable-latencies'][1]);
+    expect(latencies).toEqual(latencies.toSorted((a, b) => b - a));
+    for (const { element, known, 'last-absent': lastAbsent } of worst) {
+      expect(known).toEqual({ ...history[known.index], f: 'add', value: element });
+      expect(lastAbsent).toEqual({ ...history[lastAbsent.index], type: 'invoke', f: 'read' });
+    }
+  });
+
   it('counts messages that a partition dropped as sent but not received', async () => {
     await simulate('simple-gossip', 'broadcast', '--nemesis partition --nemesis-interval 1');
     const dropped = JSON.parse(readLatest('results.json')).nemesis.affected.partition;
@@ -117,10 +133,47 @@ describe('formatResultsAsEdn', () => {
     sample.availability['ok-fraction'] = sample.stats['ok-count'] / sample.stats.count;
     const results: Results = { ...sample, workload: { ...sample.workload, ...figures } };
     const received = { clients: clients['recv-count'], servers: servers['recv-count'] };
-    return formatResultsAsEdn({ workload, validity: true, results, received });
+    const events: HistoryEvent[] = (sample.workload['worst-stale'] ?? []).flatMap((stale: any) => [
+      { ...stale.known, f: 'broadcast' },
+      stale['last-absent'],
+    ]);
+    return formatResultsAsEdn({
+      workload,
+      validity: true,
+      results,
+      received,
+      findEvents: () => new Map(events.map((event) => [event.index, event])),
+    });
   }
 
-  it.each(['broadcast', 'echo', 'kafka', 'txn-list-append'])(
+  it.each(['broadcast', 'txn-list-append'])(
+    "reproduces Maelstrom's %s sample byte for byte",
+    (workload) => expect(reformat(workload)).toBe(readSample(workload)),
+  );
+
+  it("uses Elle's names for anomalies, in Elle's order", () => {
+    const types = [
+      'G-nonadjacent-process',
+      'G-single',
+      'G-single-realtime',
+      'G2-item',
+      'undecided',
+    ];
+    const text = reformat('txn-list-append', { 'valid?': false, 'anomaly-types': types });
+    expect((parseEdn(text) as any).workload['anomaly-types']).toEqual([
+      'G-nonadjacent-item-process',
+      'G-single-item',
+      'G-single-item-realtime',
+      'G2-item',
+      'cycle-search-timeout',
+    ]);
+  });
+
+  it('writes an unknown transaction verdict that has no anomaly types', () => {
+    expect(reformat('txn-list-append', { 'valid?': 'unknown' })).toContain(':anomaly-types ()');
+  });
+
+  it.each(['echo', 'kafka'])(
     "reproduces Maelstrom's %s sample byte for byte up to :workload",
     (workload) => {
       const head = (text: string) => text.slice(0, text.indexOf('\n :workload'));
@@ -154,6 +207,7 @@ describe('formatResultsAsEdn', () => {
         validity,
         results,
         received: { clients: 0, servers: 0 },
+        findEvents: (indices) => findEvents(file, indices),
       });
       expect(text.split('\n').at(-2)).toBe(
         ` :valid? ${validity === 'unknown' ? ':unknown' : validity}}`,
