@@ -4,10 +4,12 @@ import { formatValidity } from '../checkers/finding.ts';
 import {
   type StartedRun,
   isEarlierRun,
+  isMaelstromRun,
   isRunning,
   readRunFile,
   type SavedRun,
 } from './saved-run.ts';
+import { repairLinks } from './store-links.ts';
 
 /** A run in the results directory. */
 export interface ListedRun {
@@ -30,22 +32,51 @@ export function formatRunState(state: ListedRun['state']): string {
   return state === 'earlier' ? 'old format' : state;
 }
 
-/** Matches the name of a run directory, such as `20260131T120000.000Z`. */
-const RUN_NAME = /^\d{8}T\d{6}\.\d{3}Z(-\d+)?$/;
+/**
+ * Matches the name of a run directory, such as `20260131T120000.000Z`. Maelstrom uses local time, as
+ * in `20260131T130000.000+0100`.
+ */
+const RUN_NAME = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3})(?:Z(?:-\d+)?|([+-]\d\d)(\d\d))$/;
 
-/** Lists the runs under `root`, newest first. Returns an empty array if `root` doesn't exist. */
-export function listRuns(root: string): ListedRun[] {
+function parseStartTime(name: string): number {
+  const [, year, month, dayAndHour, minute, second, zoneHours, zoneMinutes] = RUN_NAME.exec(name)!;
+  const zone = zoneHours === undefined ? 'Z' : `${zoneHours}:${zoneMinutes}`;
+  return Date.parse(`${year}-${month}-${dayAndHour}:${minute}:${second}${zone}`);
+}
+
+/** Lists the run directories of both tools, newest first. */
+function listRunLocations(root: string): Pick<ListedRun, 'workload' | 'name' | 'folder'>[] {
   const locations = listSubdirectories(root).flatMap((workload) =>
     listSubdirectories(join(root, workload))
       .filter((name) => RUN_NAME.test(name))
       .map((name) => ({ workload, name, folder: join(root, workload, name) })),
   );
-  return locations
-    .toSorted((a, b) => (a.name < b.name ? 1 : -1))
+  return locations.toSorted(
+    (a, b) => parseStartTime(b.name) - parseStartTime(a.name) || (a.name < b.name ? 1 : -1),
+  );
+}
+
+/** Only Maelstrom puts a time zone offset in the name. */
+function isSavedByMaelstrom({ name, folder }: Pick<ListedRun, 'name' | 'folder'>): boolean {
+  return !name.includes('Z') || isMaelstromRun(folder);
+}
+
+/**
+ * Lists the runs under `root`, newest first, except for Maelstrom's. Returns an empty array if `root`
+ * doesn't exist.
+ */
+export function listRuns(root: string): ListedRun[] {
+  return listRunLocations(root)
+    .filter((location) => !isSavedByMaelstrom(location))
     .map((location) => {
       const run = readRunFile(location.folder);
       return { ...location, run, state: getRunState(run, location.folder) };
     });
+}
+
+/** Returns the number of runs that Maelstrom saved under `root`. */
+export function countMaelstromRuns(root: string): number {
+  return listRunLocations(root).filter(isSavedByMaelstrom).length;
 }
 
 function getRunState(run: StartedRun | SavedRun | undefined, folder: string): ListedRun['state'] {
@@ -73,7 +104,8 @@ export function getDirectorySize(folder: string): number {
 }
 
 /**
- * Deletes all but the newest runs and returns the deleted runs. Runs in progress are never deleted.
+ * Deletes all but the newest runs and returns the deleted runs. Runs in progress and Maelstrom's runs
+ * are never deleted.
  *
  * @param keep The number of runs to retain.
  */
@@ -82,5 +114,10 @@ export function pruneRuns(root: string, keep: number): ListedRun[] {
     .slice(keep)
     .filter(({ state }) => state !== 'running');
   for (const { folder } of expired) rmSync(folder, { recursive: true });
+  repairLinks(
+    root,
+    listSubdirectories(root).map((workload) => join(root, workload)),
+    listRunLocations(root).map(({ folder }) => folder),
+  );
   return expired;
 }

@@ -1,13 +1,6 @@
 import { once } from 'node:events';
-import {
-  createWriteStream,
-  mkdirSync,
-  renameSync,
-  symlinkSync,
-  writeFileSync,
-  type WriteStream,
-} from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { createWriteStream, lstatSync, mkdirSync, writeFileSync, type WriteStream } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { finished } from 'node:stream/promises';
 import { stringifyExact } from '../../node/wire/exact-json.ts';
 import type { InspectionRecord } from '../../node/inspector/inspection-event.ts';
@@ -25,8 +18,9 @@ import type { TestOutcome } from '../runner/test-run.ts';
 import { findWorkload } from '../workloads/find-workload.ts';
 import { formatEventAsEdn } from './edn/history-edn.ts';
 import { formatResultsAsEdn, type ReceivedCounts } from './edn/results-edn.ts';
-import { openTranscript } from './read-journal.ts';
+import { findEvents, openTranscript } from './read-journal.ts';
 import type { StartedRun, RunFolder, SavedRunRecord, SavedRun } from './saved-run.ts';
+import { pointLink } from './store-links.ts';
 
 /** A failure to write results. The message is complete, so it is shown without a stack trace. */
 export class ResultsError extends Error {
@@ -39,8 +33,8 @@ export class ResultsError extends Error {
 }
 
 /**
- * Writes the directory of one run, `store/<workload>/<timestamp>/`, and points `store/latest` to
- * it.
+ * Writes the directory of one run, `store/<workload>/<timestamp>/`, and points the store's
+ * links to it.
  *
  * - `history.ndjson`: client and nemesis operations, one `HistoryEvent` per line
  * - `messages.ndjson`: every send, `{time, type: "send", id, src, dest, body}`, and every delivery,
@@ -109,6 +103,7 @@ export class RunWriter implements Journal {
     this.#schedule = resolveFaultSchedule(options);
     this.#writeJson('schedule.json', this.#schedule);
     if (options.operations) this.#writeJson('operations.json', options.operations);
+    this.#linkAsCurrent();
   }
 
   /** The command that reproduces the run. */
@@ -167,7 +162,7 @@ export class RunWriter implements Journal {
     return { ...this.#record, loadBeganAt, results };
   }
 
-  /** Writes the results and the verdict, and points the `latest` link to this run. */
+  /** Writes the results and the verdict, and points all links to this run. */
   async end(
     { end, loadBeganAt, results }: TestOutcome,
     verdict: Verdict,
@@ -191,10 +186,13 @@ export class RunWriter implements Journal {
         validity: verdict['valid?'],
         results,
         received: this.#received,
+        findEvents: (indices) => findEvents(join(this.folder, 'history.ndjson'), indices),
       }),
     );
     this.#writeJson('run.json', run);
-    this.#pointToLatest();
+    this.#linkAsCurrent();
+    this.#link(join(this.#root, 'latest'));
+    this.#link(join(dirname(this.folder), 'latest'));
     const name = basename(this.folder);
     const messagesFile = join(this.folder, 'messages.ndjson');
     return { ...run, ...this.#record, results, name, messagesFile };
@@ -219,14 +217,14 @@ export class RunWriter implements Journal {
     withResultsError(path, () => writeFileSync(path, text));
   }
 
-  #pointToLatest(): void {
-    const latest = join(this.#root, 'latest');
-    const temporaryLink = `${latest}-${process.pid}`;
-    withResultsError(latest, () => {
-      symlinkSync(relative(this.#root, this.folder), temporaryLink);
-      // The rename is atomic, so concurrent runs can safely replace the link.
-      renameSync(temporaryLink, latest);
-    });
+  #linkAsCurrent(): void {
+    const link = join(this.#root, 'current');
+    // A custom workload can have this name.
+    if (!lstatSync(link, { throwIfNoEntry: false })?.isDirectory()) this.#link(link);
+  }
+
+  #link(link: string): void {
+    withResultsError(link, () => pointLink(link, this.folder));
   }
 }
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Static, Type } from 'typebox';
 import Schema from 'typebox/schema';
@@ -104,6 +105,13 @@ export function isEarlierRun(folder: string): boolean {
   return ['startedAt', 'command', 'options'].every((name) => name in content);
 }
 
+/** Returns whether a directory contains a run of Maelstrom, which uses the same store layout. */
+export function isMaelstromRun(folder: string): boolean {
+  const has = (name: string) => existsSync(join(folder, name));
+  if (['run.json', 'history.ndjson'].some(has)) return false;
+  return ['jepsen.log', 'test.jepsen', 'test.fressian', 'results.edn', 'history.edn'].some(has);
+}
+
 /**
  * Reads `run.json`, or throws an error that explains why it can't be read.
  *
@@ -113,6 +121,11 @@ export function isEarlierRun(folder: string): boolean {
 export function openRun(folder: string, explain: () => string): StartedRun | SavedRun {
   const run = readRunFile(folder);
   if (run) return run;
+  if (isMaelstromRun(folder)) {
+    throw new UsageError(
+      `Cannot use the run in ${folder} because Maelstrom saved it. To check its history, run: npx maelstate check ${folder}`,
+    );
+  }
   if (!isEarlierRun(folder)) throw new UsageError(explain());
   const report = join(folder, 'report.html');
   throw new UsageError(
