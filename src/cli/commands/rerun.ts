@@ -39,6 +39,7 @@ export async function runRerunCommand(
   const latest = join(DEFAULT_STORE, 'latest');
   const run = openRun(latest, () => `No saved run found in ${DEFAULT_STORE}. Run a test first.`);
   const { options: last, node, isSimulated } = run;
+  if (changes.nodeCount !== undefined) delete last.nodes;
   await loadWorkload(last.workload);
   const options: TestOptions = {
     ...last,

@@ -90,6 +90,7 @@ export function formatNodeCommand(
 
 /** Options as command-line flags. */
 export function formatOptionFlags({ settings, ...options }: Partial<GivenOptions>): string[] {
+  if (options.nodes) delete options.nodeCount; // It would override --nodes.
   return Object.entries({ ...options, ...settings }).flatMap(([name, value]) => [
     `--${toKebabCase(name)}`,
     String(value),

@@ -8,6 +8,7 @@ import { builtInWorkloads } from '../../harness/workloads/built-in.ts';
 import { findWorkload } from '../../harness/workloads/find-workload.ts';
 import { readText } from '../../harness/utils/text-file.ts';
 import { rejectUnsupportedSettings } from '../../harness/runner/effective-options.ts';
+import { checkNodeNames } from '../../harness/runner/node-names.ts';
 import { boundsSchema } from '../../harness/model-checker/bounds.ts';
 
 /**
@@ -57,13 +58,10 @@ export function addTestOptions(command: Command): Command {
       const fault = findFaultKindForOption(name);
       if (fault) option.description = `${fault}: ${option.description}`;
       if (name === 'schedule' || name === 'operations') option.argParser(readList);
+      if (name === 'nodes') option.argParser((text) => text.split(',').map((id) => id.trim()));
       command.addOption(option);
     }
   }
-  const nodes = new Option('--nodes <names>').hideHelp().argParser(countNodes);
-  command.addOption(nodes).on('option:nodes', () => {
-    command.setOptionValueWithSource('nodeCount', command.opts().nodes, 'cli');
-  });
   return command;
 }
 
@@ -75,14 +73,12 @@ export function createStrictOption(): Option {
   );
 }
 
-/** Parses Maelstrom's `--nodes n0,n1` into a node count. Rejects any other node names. */
-function countNodes(list: string): number {
-  const names = list.split(',').map((name) => name.trim());
-  if (names.every((name, index) => name === `n${index}`)) return names.length;
-  const count = names.length === 1 && /^[1-9]\d*$/.test(list) ? list : names.length;
-  throw new InvalidArgumentError(
-    `Nodes are always named n0, n1, and so on. Use --node-count ${count}.`,
-  );
+/** Combines `--nodes` and `--node-count`. As in Maelstrom, `--node-count` takes precedence. */
+function resolveNodeFlags({ nodes, ...options }: Partial<GivenOptions>): Partial<GivenOptions> {
+  if (!nodes || options.nodeCount !== undefined) return options;
+  checkNodeNames(nodes);
+  const areDefaultNames = nodes.every((name, index) => name === `n${index}`);
+  return { ...options, nodeCount: nodes.length, ...(!areDefaultNames && { nodes }) };
 }
 
 const testOptionNames = Object.values(optionGroups).flatMap((schemas) => Object.keys(schemas));
@@ -102,7 +98,7 @@ export function readTestOptions(command: Command): Partial<GivenOptions> {
     rejectUnsupportedSettings(findWorkload(flags.workload), ownSettings);
   return {
     ...(flags.workload !== undefined && { workload: flags.workload }),
-    ...pickExplicit(testOptionNames),
+    ...resolveNodeFlags(pickExplicit(testOptionNames)),
     ...(Object.keys(ownSettings).length > 0 && { settings: ownSettings }),
   };
 }

@@ -12,6 +12,7 @@ import type { Finding } from '../checkers/finding.ts';
 import { runSimulation } from '../runner/simulate.ts';
 import {
   getNodeForProcess,
+  getTestNodeIds,
   resolveFaultSchedule,
   type TestOptions,
   resolveTestWorkload,
@@ -34,7 +35,7 @@ interface RecordedEvent {
 /**
  * Converts a failing simulated test to a minimized scenario that reproduces the reported failure.
  * Nodes get different random numbers in a scenario, so a failure that depends on them may not
- * reproduce.
+ * reproduce. A scenario names the nodes `n0`, `n1`, and so on, regardless of `options.nodes`.
  *
  * @returns the steps, or `undefined` if the test passes or the scenario doesn't reproduce the
  *   failure
@@ -127,7 +128,10 @@ async function recordEvents(
   const workload = resolveTestWorkload(options);
   const events: RecordedEvent[] = [];
   let loadStartedAt = 0;
-  const recordMessage = (verb: MessageVerb) => (message: Message, time: number) => {
+  const scenarioIds = new Map(getTestNodeIds(options).map((id, index) => [id, `n${index}`]));
+  const toScenarioId = (id: EndpointId) => scenarioIds.get(id) ?? id;
+  const recordMessage = (verb: MessageVerb) => (sent: Message, time: number) => {
+    const message = { ...sent, src: toScenarioId(sent.src), dest: toScenarioId(sent.dest) };
     const find = (play: Stepper) => {
       const match = findMatchingMessage(message, play); // Timestamps and random numbers in the body may differ.
       return match ? [formatMessageStep(verb, play, match)] : [];
@@ -148,7 +152,7 @@ async function recordEvents(
         lost: recordMessage('drop'),
         add: ({ type, process, f, value, time, ...event }) => {
           if (type !== 'invoke' || process === 'nemesis' || event['final?']) return;
-          const node = getNodeForProcess(process, options);
+          const node = toScenarioId(getNodeForProcess(process, options));
           const choice = `ask ${node} ${formatOperationText(workload, { f, value })}`;
           events.push({
             time: loadStartedAt + time,
@@ -165,7 +169,7 @@ async function recordEvents(
     const [killedAt, startedAt] = [fault.from, fault.to].map(
       (seconds) => loadStartedAt + seconds * 1e9,
     );
-    for (const node of fault.nodes) {
+    for (const node of fault.nodes.map(toScenarioId)) {
       const restart = ifRunning(node, `restart ${node}${disk}`, false);
       events.push(
         { time: killedAt as number, nodes: [node], find: ifRunning(node, `kill ${node}`, true) },

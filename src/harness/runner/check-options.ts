@@ -2,6 +2,7 @@ import Schema from 'typebox/schema';
 import { type Fault, getFaultDefinition, faultKinds, createFaultSchema } from '../faults/fault.ts';
 import { describeSchemaViolation } from '../history/schema-error.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
+import { checkNodeNames } from './node-names.ts';
 import {
   getTestNodeIds,
   type PlannedOperation,
@@ -27,7 +28,8 @@ const testValidator = Schema.Compile(testSchema);
 export function checkOptions(options: TestOptions, isSimulated: boolean): void {
   if (!testValidator.Check(options))
     throw new UsageError(describeSchemaViolation(testValidator, options));
-  const { nemesis, schedule, operations, disk, nodeCount } = options;
+  const { nemesis, schedule, operations, disk, nodeCount, nodes = [] } = options;
+  checkNodeNames(nodes);
   if (isSimulated && nodeCount > MAX_SIMULATED_NODES) {
     throw new UsageError(
       `Cannot simulate ${nodeCount} nodes. Set --node-count to ${MAX_SIMULATED_NODES} or less.`,
@@ -61,9 +63,8 @@ function checkFault(fault: Fault, location: string, options: TestOptions): void 
   const nodes = getTestNodeIds(options);
   const unknownNode = getFaultNodes(fault).find((node) => !nodes.includes(node));
   if (unknownNode === undefined) return;
-  throw new UsageError(
-    `${location}: unknown node "${unknownNode}". Valid nodes: n0 to ${nodes.at(-1)}.`,
-  );
+  const valid = options.nodes?.join(', ') ?? `n0 to ${nodes.at(-1)}`;
+  throw new UsageError(`${location}: unknown node "${unknownNode}". Valid nodes: ${valid}.`);
 }
 
 function getFaultNodes(fault: Fault): string[] {

@@ -37,6 +37,15 @@ const createNonNegativeSchema = (title: string, defaultValue: number, descriptio
 
 const workloadSchemas = {
   nodeCount: createCountOption(5, 'number of nodes, named n0, n1, …'),
+  nodes: Type.Optional(
+    Type.Unsafe<readonly EndpointId[]>(
+      Type.Array(Type.String(), {
+        title: 'names',
+        minItems: 1,
+        description: 'comma-separated node names, such as n1,n2,n3; ignored with --node-count',
+      }),
+    ),
+  ),
   concurrency: Type.Union(
     [Type.Integer({ minimum: 1 }), Type.String({ pattern: '^[1-9]\\d*n$' })],
     {
@@ -173,7 +182,8 @@ const defaults = Object.fromEntries(
 /** Applies defaults to the supplied options. Generates a random seed if none was supplied. */
 export function completeOptions(supplied: GivenOptions): TestOptions {
   const settings = resolveWorkloadSettings(resolveTestWorkload(supplied), supplied.settings);
-  return { seed: createRandomTestSeed(), ...defaults, ...supplied, settings } as TestOptions;
+  const options = { seed: createRandomTestSeed(), ...defaults, ...supplied, settings };
+  return { ...options, ...(supplied.nodes && { nodeCount: supplied.nodes.length }) } as TestOptions;
 }
 
 /**
@@ -195,9 +205,15 @@ export function getWorkerCount({
   return typeof concurrency === 'number' ? concurrency : parseInt(concurrency, 10) * nodeCount;
 }
 
-/** Returns the IDs of the test's nodes: `n0`, `n1`, and so on. */
-export function getTestNodeIds({ nodeCount }: Pick<TestOptions, 'nodeCount'>): EndpointId[] {
-  return Array.from({ length: nodeCount }, (_, index) => `n${index}`);
+type NodeOptions = Pick<TestOptions, 'nodeCount' | 'nodes'>;
+
+function getNodeId(index: number, { nodes }: NodeOptions): EndpointId {
+  return nodes?.[index] ?? `n${index}`;
+}
+
+/** Returns the IDs of the test's nodes. By default, they are `n0`, `n1`, and so on. */
+export function getTestNodeIds(options: NodeOptions): EndpointId[] {
+  return Array.from({ length: options.nodeCount }, (_, index) => getNodeId(index, options));
 }
 
 /**
@@ -206,16 +222,16 @@ export function getTestNodeIds({ nodeCount }: Pick<TestOptions, 'nodeCount'>): E
  */
 export function getNodeForProcess(
   process: number,
-  options: Pick<TestOptions, 'concurrency' | 'nodeCount'>,
+  options: NodeOptions & Pick<TestOptions, 'concurrency'>,
 ): EndpointId {
-  return `n${(process % getWorkerCount(options)) % options.nodeCount}`;
+  return getNodeId((process % getWorkerCount(options)) % options.nodeCount, options);
 }
 
 /**
  * Returns the node count and a lookup from client process to node ID, for use in checker messages.
  */
 export function createClientNodeLookup(
-  options: Pick<TestOptions, 'concurrency' | 'nodeCount'>,
+  options: NodeOptions & Pick<TestOptions, 'concurrency'>,
 ): ClientNodeNames {
   return { nameOf: (process) => getNodeForProcess(process, options), count: options.nodeCount };
 }

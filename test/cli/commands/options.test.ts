@@ -49,6 +49,7 @@ describe('test options', () => {
 
   it.each([
     '--nemesis partition,loss --loss 0.5 --seed 7',
+    '--nodes n1,n2',
     '-w txn-rw-register --consistency-models serializable --key-count 3 --availability total',
     '-w lin-kv --availability 0.5 --latency 5.5 --latency-dist uniform --concurrency 3n --disk torn',
   ])('round-trip through the command that reproduces the run: %s', (args) => {
@@ -72,6 +73,8 @@ describe('test options', () => {
     ['--time-limit 2min --latency 0.1s', { timeLimit: 120, latency: 100 }],
     ['--max-messages 1,000', { maxMessages: 1000 }],
     ['--nodes n0,n1,n2', { nodeCount: 3 }],
+    ['--nodes n1', { nodeCount: 1, nodes: ['n1'] }],
+    ['--node-count 3 --nodes a,b', { nodeCount: 3 }],
     [
       '-w txn-rw-register --consistency-models Serializable --consistency-models read-atomic',
       { settings: expect.objectContaining({ consistencyModels: ['serializable', 'read-atomic'] }) },
@@ -134,8 +137,12 @@ describe('test options', () => {
           /must be a number greater than or equal to 0, without a comma: 1000 or 1\.000/,
         ],
         ['--latency 10parsecs', /--latency.*must be a number greater than or equal to 0/],
-        ['--nodes n1,n2', /Nodes are always named n0, n1, and so on\. Use --node-count 2/],
-        ['--nodes 3', /Use --node-count 3/],
+        ['--nodes n1,n1', /"n1" in --nodes\. It is listed twice/],
+        ['--nodes n1,', /"" in --nodes\. Use up to 64 letters/],
+        ['--nodes ../n1', /"\.\.\/n1" in --nodes\. Use up to 64 letters/],
+        ['--nodes a,b,c', /"c" in --nodes\. .* reserved for clients/],
+        ['--nodes lin-kv', /"lin-kv" in --nodes\. This name is reserved/],
+        ['--nodes 3', /use --node-count 3/],
         ['--schedule nowhere.json', /Cannot read the file: nowhere.json does not exist/],
         ['--node-count 2.5', /must be an integer greater than or equal to 1/],
         ['--concurrency 2x', /must be an integer, or a multiple of the node count such as 4n/],
