@@ -43,6 +43,8 @@ export interface ExploreFlags {
   bin: string;
   runs: number;
   jobs?: number;
+  /** Whether to skip the remaining runs after the first failure. */
+  failFast?: boolean;
   /**
    * URL of the NATS server that distributes runs to workers. If omitted, all runs execute locally.
    */
@@ -124,11 +126,11 @@ interface Failure {
 
 /**
  * Runs the tests with a progress bar. Starts shrinking the first failure while the other runs
- * continue.
+ * continue, unless `failFast` is set.
  */
 async function exploreWithProgress(
   task: ExploreTask,
-  { jobs, nats, shrinkTime }: ExploreFlags,
+  { jobs, nats, shrinkTime, failFast = false }: ExploreFlags,
 ): Promise<{ exploration: Exploration; failure: Failure | undefined }> {
   let failure: Failure | undefined;
   const onFailure = (seed: number): Failure => {
@@ -139,14 +141,18 @@ async function exploreWithProgress(
   };
   const format = '{bar} {value} of {total} runs, {invalid} failed, {eta_formatted} remaining';
   return withProgressBar(format, task.seeds.length, { invalid: 0 }, async (signal, show) => {
+    const failed = new AbortController();
     const options = {
       ...task,
+      failFast,
       ...(jobs !== undefined && { jobs }),
       onProgress: ({ runs, verdicts, failedSeeds: [seed] }: Exploration) => {
         show(runs, { invalid: verdicts.invalid });
-        if (seed !== undefined) failure ??= onFailure(seed);
+        if (seed === undefined) return;
+        failure ??= onFailure(seed);
+        if (failFast) failed.abort();
       },
-      signal,
+      signal: AbortSignal.any([signal, failed.signal]),
     };
     if (nats === undefined) return { exploration: await explore(options), failure };
     const { exploreOnNats } = await import('../../harness/fuzzer/queue/explore-on-nats.ts');

@@ -22,6 +22,8 @@ export interface ExploreTask {
   args: string[];
   /** The module that defines the workload, if the workload is a custom one. */
   ownWorkload: WorkloadModule | undefined;
+  /** Whether to skip the remaining seeds after a run fails. */
+  failFast?: boolean;
 }
 
 /** The summary of one fuzzing run. Remote workers publish it to JetStream as JSON. */
@@ -59,6 +61,7 @@ export default async function explore(task: ExploreTask): Promise<ExploredRun[]>
       ...(results.slowest && { slowest: results.slowest }),
       messagesPerOperation: results.net?.servers['msgs-per-op'] ?? 0,
     });
+    if (task.failFast && results['strictly-valid?'] === false) break;
   }
   return runs;
 }

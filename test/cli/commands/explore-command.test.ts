@@ -64,3 +64,11 @@ describe('lab explore when a run fails', () => {
     }
   });
 });
+
+it('explore --fail-fast skips the remaining runs and shrinks the first failure', async () => {
+  const args = '--nemesis kill --nemesis-interval 1 --seed 1 --runs 10000 --fail-fast'.split(' ');
+  const { status, stdout } = await lab.run([...exploreArgs, ...args], 'fail-fast');
+  expect(stdout).toMatch(/stopped {2}99\d\d runs skipped/);
+  expect(stdout).toMatch(/shrunk {2}to 1 fault/);
+  expect(status).toBe(1);
+});
