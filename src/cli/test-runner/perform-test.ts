@@ -84,7 +84,8 @@ export async function performTest(
     getRunVerdict(rawOutcome.results, isStrict)['valid?'] === false;
   if (isSimulated && hasFailed && 'results' in explained) {
     const { schedule } = record;
-    const failure = { ...explained, judged: rawOutcome.results, events: record.events(), schedule };
+    const undiagnosed = rawOutcome.results;
+    const failure = { ...explained, undiagnosed, events: record.events(), schedule };
     explained.results = await rerunWithoutFaults({ options, program: node.program }, failure);
   }
   const outcome = {

@@ -2,12 +2,13 @@ import type { Fault } from '../faults/fault.ts';
 import type { Evidence, Finding } from '../checkers/finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import type { Results } from '../checkers/checker.ts';
-import { isSameJson } from '../../node/wire/canonical-json.ts';
 import { runSimulation } from '../runner/simulate.ts';
+import { getWorkerCount } from '../runner/test-options.ts';
 import type { ExplainedRun } from '../report/explain-run.ts';
 import { summarizeResults } from '../results/summary/describe-findings.ts';
 import { formatWordList } from '../utils/format.ts';
 import { Budget, BudgetExhaustedError } from './budget.ts';
+import { containsFinding, mayHideFinding } from './same-failure.ts';
 import { type FailingTest, extractOperations } from './shrink.ts';
 
 /** The budget for the control runs of one failure. */
@@ -16,7 +17,7 @@ const LIMITS = { runs: 2, seconds: 20 };
 /** A failed run, with its history and fault schedule. */
 interface ExplainedFailure extends Pick<ExplainedRun, 'results' | 'findCause'> {
   /** The checker's results, before any diagnosis was added. */
-  judged: Results;
+  undiagnosed: Results;
   events: Iterable<HistoryEvent>;
   schedule: readonly Fault[];
 }
@@ -24,23 +25,27 @@ interface ExplainedFailure extends Pick<ExplainedRun, 'results' | 'findCause'> {
 /**
  * Determines whether a simulated failure depends on the injected faults. Replays the same
  * operations without the suspected faults and, if the test still fails, without any faults. If the
- * failure occurs without faults, the evidence no longer names faults as its cause.
+ * same failure occurs without faults, the evidence no longer names faults as its cause.
  *
  * @returns the results annotated with the outcome, or the unchanged results if the test had no
  *   faults or the time limit was reached
  */
 export async function rerunWithoutFaults(
   { options, program }: FailingTest,
-  { results, findCause, judged, events, schedule }: ExplainedFailure,
+  { results, findCause, undiagnosed, events, schedule }: ExplainedFailure,
 ): Promise<Results> {
-  const { finding: type } = summarizeResults(judged);
-  const finding = results.findings.find((candidate) => candidate.type === type);
+  const { finding: type } = summarizeResults(undiagnosed);
+  const [original, finding] = [undiagnosed, results].map(({ findings }) =>
+    findings.find((item) => item.type === type && item.maelstrom === undiagnosed['valid?']),
+  );
   const [first] = finding?.evidence ?? [];
-  if (schedule.length === 0 || !finding || !first) return results;
+  if (schedule.length === 0 || !original || !finding || !first) return results;
   const getSuspectedFaults = (item: Evidence) => findCause(item)?.blames ?? [];
   const suspectedFaults = getSuspectedFaults(first);
   const budget = new Budget(LIMITS);
   const operations = extractOperations(events, options);
+  const isReproduction = (other: Finding) =>
+    containsFinding(other, original, getWorkerCount(options));
   const runControls = async (): Promise<string | undefined> => {
     const isSubset = suspectedFaults.length > 0 && suspectedFaults.length < schedule.length;
     for (const faults of isSubset ? [suspectedFaults, schedule] : [schedule]) {
@@ -48,8 +53,8 @@ export async function rerunWithoutFaults(
       const rest = schedule.filter((fault) => !faults.includes(fault));
       const test = { ...options, operations, schedule: rest };
       const outcome = await runSimulation({ options: test, program, onStep: budget.checkDeadline });
-      if (containsFinding(outcome.results, finding)) continue;
-      return `Without ${describeFaults(faults, schedule)}, ${describeControlOutcome(outcome.results)}`;
+      if (outcome.results.findings.some(isReproduction)) continue;
+      return `Without ${describeFaults(faults, schedule)}, ${describeControlOutcome(outcome.results, original)}`;
     }
     return undefined;
   };
@@ -79,21 +84,14 @@ export async function rerunWithoutFaults(
 
 const FAILS_WITHOUT_FAULTS = 'The failure also occurs without any faults';
 
-/**
- * Returns whether the results contain the same type of finding and, if it concerns a value,
- * possibly the same value.
- */
-function containsFinding({ findings }: Results, { type, evidence: [first] }: Finding): boolean {
-  const matchingFinding = findings.find((candidate) => candidate.type === type);
-  if (!matchingFinding || first?.value === undefined) return matchingFinding !== undefined;
-  const isSame = ({ value }: Evidence) => isSameJson(value, first.value);
-  return (
-    matchingFinding.count > matchingFinding.evidence.length || matchingFinding.evidence.some(isSame)
-  );
-}
-
 /** Describes the outcome of a control run as a clause that completes "Without the faults, ...". */
-function describeControlOutcome({ 'strictly-valid?': valid, success = '' }: Results): string {
+function describeControlOutcome(results: Results, original: Finding): string {
+  const similar = results.findings.find((other) => mayHideFinding(other, original));
+  if (similar) {
+    const { problem, sentence = problem } = similar;
+    return `the checker reports a different failure: ${sentence.replace(/\.$/, '')}`;
+  }
+  const { 'strictly-valid?': valid, success = '' } = results;
   if (valid !== true || success === '') return 'this does not happen';
   // Later clauses only describe operations that were excluded.
   const [summary = ''] = success.split('; ');

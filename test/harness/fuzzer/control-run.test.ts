@@ -1,4 +1,6 @@
 import { expect, it } from '@jest/globals';
+import { defineProtocol, Json, message, reply, request } from 'maelstate';
+import { type AnyStateMachine, assign, emit, setup } from 'xstate';
 import type { Fault } from '../../../src/harness/faults/fault.ts';
 import type { Journal } from '../../../src/harness/cluster/network/network.ts';
 import { rerunWithoutFaults } from '../../../src/harness/fuzzer/control-run.ts';
@@ -7,25 +9,15 @@ import { explainRun } from '../../../src/harness/report/explain-run.ts';
 import type { JournalLine } from '../../../src/harness/results/read-journal.ts';
 import { summarizeResults } from '../../../src/harness/results/summary/describe-findings.ts';
 import { runSimulation } from '../../../src/harness/runner/simulate.ts';
-import { completeOptions } from '../../../src/harness/runner/test-options.ts';
+import { completeOptions, type GivenOptions } from '../../../src/harness/runner/test-options.ts';
 import { type Flaws, createGossipNode } from '../../support/nodes/gossip-node.ts';
 import { createMachineProgram } from '../../support/simulated-test.ts';
 
-/**
- * Runs a broadcast test of nodes that gossip their full state 10 times per second, and returns the
- * explanation of the main finding.
- */
-async function explainFailure(schedule: Fault[], flaws: Flaws = {}) {
-  const options = completeOptions({
-    workload: 'broadcast',
-    nodeCount: 3,
-    timeLimit: 5,
-    quietTime: 1,
-    rate: 50,
-    seed: 1,
-    schedule,
-  });
-  const program = createMachineProgram(createGossipNode('broadcast', flaws));
+/** Runs a test and returns the explanation of the main finding. */
+async function explainTest(test: GivenOptions & { schedule: Fault[] }, machine: AnyStateMachine) {
+  const { schedule } = test;
+  const options = completeOptions({ nodeCount: 3, timeLimit: 5, seed: 1, ...test });
+  const program = createMachineProgram(machine);
   const [events, lines]: [HistoryEvent[], JournalLine[]] = [[], []];
   const journal: Journal = {
     add: (event) => void events.push(event),
@@ -35,11 +27,18 @@ async function explainFailure(schedule: Fault[], flaws: Flaws = {}) {
   const outcome = await runSimulation({ options, program, journals: [journal] });
   const transcript = { events: () => events, messages: () => lines };
   const explained = explainRun({ ...outcome, options, schedule, ...transcript }, []);
-  const failure = { ...explained, judged: outcome.results, events, schedule };
+  const failure = { ...explained, undiagnosed: outcome.results, events, schedule };
   const results = await rerunWithoutFaults({ options, program }, failure);
   const { finding } = summarizeResults(results);
   return results.findings.find(({ type }) => type === finding)?.evidence[0]?.precededBy;
 }
+
+/** Tests broadcast nodes that gossip their full state 10 times per second. */
+const explainFailure = (schedule: Fault[], flaws: Flaws = {}) =>
+  explainTest(
+    { workload: 'broadcast', quietTime: 1, rate: 50, schedule },
+    createGossipNode('broadcast', flaws),
+  );
 
 const kill = (from: number, node: string): Fault => ({
   kind: 'kill',
@@ -63,4 +62,65 @@ it('the control run blames no fault when the failure also occurs without faults'
   expect(await explainFailure([kill(1, 'n1')], { isQuiet: true })).toEqual([
     expect.stringMatching(/^The failure also occurs without any faults$/),
   ]);
+});
+
+const store = assign(({ context, event: { body } }) => ({
+  values: { ...context.values, [body.key]: body.value },
+}));
+
+/** A key-value node with two bugs: it never resends a write, and every `cas` succeeds. */
+const faultyStore = setup({
+  schemas: defineProtocol({
+    read: request({ key: Json }, { value: Json }),
+    write: request({ key: Json, value: Json }),
+    cas: request({ key: Json, from: Json, to: Json }),
+    copy: message({ key: Json, value: Json }),
+  }),
+  types: {} as { context: any; events: any; input: any; emitted: any },
+}).createMachine({
+  context: ({ input }: any) => ({ ...input, values: {} }),
+  on: {
+    read: {
+      actions: reply(({ context, event }: any) => ({ value: context.values[event.body.key] })),
+    },
+    write: {
+      actions: [
+        store,
+        emit(({ event: { body } }) => ({
+          type: 'send',
+          dest: 'n1',
+          body: { type: 'copy', key: body.key, value: body.value },
+        })),
+        reply(),
+      ],
+    },
+    cas: { actions: reply() },
+    copy: { actions: store },
+  },
+} as any);
+
+/** A partition makes the read of key 0 at 1.7 s stale, and a `cas` that must fail succeeds. */
+function explainStaleRead(casKey: number, casSeconds: number) {
+  const operations = [
+    { time: 0.1e9, worker: 0, f: 'write', value: [0, 1] },
+    { time: 1.5e9, worker: 0, f: 'write', value: [0, 2] },
+    { time: 1.7e9, worker: 1, f: 'read', value: [0, null] },
+    { time: casSeconds * 1e9, worker: 0, f: 'cas', value: [casKey, [3, 4]] },
+  ].toSorted((a, b) => a.time - b.time);
+  const cuts = { n0: ['n1'], n1: ['n0'] };
+  const schedule: Fault[] = [{ kind: 'partition', from: 1, to: 2, shape: 'one', cuts }];
+  return explainTest({ workload: 'lin-kv', nodeCount: 2, operations, schedule }, faultyStore);
+}
+
+it.each([0, 1])(
+  'the control run blames the partition for a stale read despite a wrong cas on key %i',
+  async (key) => {
+    expect((await explainStaleRead(key, 3))?.at(-1)).toMatch(
+      /^Without the partition at 1\.00 s, the checker reports a different failure: "cas /,
+    );
+  },
+);
+
+it('the control run blames no fault for a wrong cas that it reproduces', async () => {
+  expect(await explainStaleRead(0, 1.2)).toEqual(['The failure also occurs without any faults']);
 });
