@@ -82,13 +82,23 @@ class CounterKey {
     return call && Number(call.reply.value ?? 0);
   }
 
+  /**
+   * Finds the adds that moved the value in the direction of its error. A value is too high if a
+   * positive add was applied twice or a negative add was lost, and too low in the opposite cases.
+   */
   findWrongAdds(adds: readonly ServedRequest[]): Finding[] {
     const writerAdds = adds.filter(({ node }) => this.writers.has(node));
-    const [min, max] = getSumRange(writerAdds);
-    if (this.value > max) return [this.#findDuplicateAdds(writerAdds)];
-    return this.value < min
-      ? [this.#findLostUpdates(), this.#findIgnoredCasFailures(writerAdds)]
-      : [];
+    const range = getSumRange(writerAdds);
+    if (isWithin(this.value, range)) return [];
+    const errorSign = Math.sign(this.value - range[0]);
+    const getAddsWithSign = (sign: number) =>
+      writerAdds.filter(({ body }) => Math.sign(Number(body.delta)) === sign);
+    const possiblyLost = getAddsWithSign(-errorSign);
+    return [
+      this.#findDuplicateAdds(getAddsWithSign(errorSign)),
+      ...(possiblyLost.length > 0 ? [this.#findLostUpdates()] : []),
+      this.#findIgnoredCasFailures(possiblyLost),
+    ];
   }
 
   /**

@@ -174,6 +174,32 @@ it('diagnoseWrongSum blames a node for overwriting its own sum only if every wri
   expect(explainSum([...fromMemory, ...more, ...end(4)], add(2), 4)).toEqual([]);
 });
 
+it.each([
+  [
+    'an add that was applied twice',
+    ['n0 write 0', 'c1 asks n0', 'n0 cas 0 -2', 'n0 cas -2 -4', 'n0 answers c1'],
+    -4,
+    /^n0 applied the request .*"delta":-2.* twice/,
+  ],
+  [
+    'a failed cas that was not retried',
+    ['n0 write 1', 'c1 asks n1', 'n1 read', 'n0 write 0', 'n1 cas 1 -1', 'n1 answers c1'],
+    0,
+    /^lin-kv rejected .* but n1 still replied "add_ok"/,
+  ],
+  [
+    'a lost update',
+    'c1 asks n0,c3 asks n1,n0 read,n1 read,n0 write -2,n1 write -2,n0 answers c1,n1 answers c3'.split(
+      ',',
+    ),
+    -2,
+    /^n1 read no value .* but n0 had changed the value to -2/,
+  ],
+])('diagnoseWrongSum reports %s when the deltas are negative', (_, lines, sum, reason) => {
+  const read = [...createReadSteps('k'), `n0 answers c2 ${sum}`];
+  expect(explainSum([...lines, ...read], add(-2), sum)).toEqual([expect.stringMatching(reason)]);
+});
+
 it('diagnoseWrongSum reports the key that a read skipped', () => {
   const lines = [
     'c1 asks n0',
