@@ -29,6 +29,15 @@ it('sends only the values that were added since the last acknowledgment', async 
   assert.deepEqual(node.sent.at(-1)?.body, { type: 'gossip', known: [8], upTo: 2 });
 });
 
+it('ignores an acknowledgment that arrives after a newer one', async () => {
+  const node = await startWithNeighbor();
+  await node.ask({ type: 'broadcast', message: 8 });
+  await node.tell({ type: 'acknowledge', upTo: 2 }, 'n1');
+  await node.tell({ type: 'acknowledge', upTo: 1 }, 'n1');
+  await node.pass(300);
+  assert.deepEqual(node.sent, []);
+});
+
 it('acknowledges gossip and merges it without duplicates', async () => {
   const node = await startWithNeighbor();
   await node.tell({ type: 'gossip', known: [7, 9], upTo: 5 }, 'n1');
