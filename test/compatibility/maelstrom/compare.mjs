@@ -13,7 +13,12 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const lab = join(root, 'bin/lab');
 const wrongNode = fileURLToPath(new URL('wrong-node.mjs', import.meta.url));
 
-const TIME_LIMIT_SECONDS = process.env.TIME_LIMIT ?? '5';
+const TIME_LIMIT_SECONDS = 5;
+/**
+ * Maelstrom fails a test in which no `cas` succeeds. A `cas` needs a leader and a matching value, which
+ * is rare under partitions on a busy host.
+ */
+const PARTITIONED_LIN_KV_SECONDS = 20;
 /** The number of lines to print from the start and from the end of a failed program's output. */
 const EXCERPT_LINES = 15;
 
@@ -22,7 +27,7 @@ const INSTALL_INSTRUCTIONS = `Maelstrom not found. Add it to the PATH, or set MA
   2. Download maelstrom.tar.bz2 from https://github.com/jepsen-io/maelstrom/releases/latest and unpack it.
   3. Run: MAELSTROM=maelstrom/maelstrom npm run test:maelstrom`;
 
-const LOAD_OPTIONS = ['--node-count', '3', '--time-limit', TIME_LIMIT_SECONDS, '--rate', '30'];
+const LOAD_OPTIONS = ['--node-count', '3', '--rate', '30'];
 const PARTITION_OPTIONS = ['--nemesis', 'partition', '--nemesis-interval', '1'];
 const WORKLOAD_OPTIONS = { 'lin-kv': ['--concurrency', '2n'] };
 /** Options that both `maelstrom test` and `bin/lab check` need. */
@@ -57,6 +62,7 @@ const partitionTests = healthyTests
     ...test,
     name: `partitioned ${test.node}`,
     args: [...test.args, ...PARTITION_OPTIONS],
+    ...(test.workload === 'lin-kv' && { seconds: PARTITIONED_LIN_KV_SECONDS }),
   }));
 const faultyTests = [...new Set(Object.values(NODES))].map((workload) => ({
   name: `wrong ${workload}`,
@@ -106,11 +112,12 @@ function runForVerdict([file, ...args], directory, logName, readVerdict) {
   return 'error';
 }
 
-function runTest(maelstrom, { name, workload, args, expected }) {
+function runTest(maelstrom, { name, workload, args, expected, seconds = TIME_LIMIT_SECONDS }) {
   printError(`Running ${name}`);
   const directory = mkdtempSync(join(tmpdir(), 'maelstrom-'));
   const checkerArgs = ['-w', workload, ...(CHECKER_OPTIONS[workload] ?? [])];
-  const loadArgs = [...LOAD_OPTIONS, ...(WORKLOAD_OPTIONS[workload] ?? [])];
+  const timeLimit = ['--time-limit', process.env.TIME_LIMIT ?? String(seconds)];
+  const loadArgs = [...LOAD_OPTIONS, ...timeLimit, ...(WORKLOAD_OPTIONS[workload] ?? [])];
 
   const theirs = runForVerdict(
     [maelstrom, 'test', ...checkerArgs, ...loadArgs, ...args],
