@@ -21,7 +21,7 @@ async function explainTest(test: GivenOptions & { schedule: Fault[] }, machine: 
   const [events, lines]: [HistoryEvent[], JournalLine[]] = [[], []];
   const journal: Journal = {
     add: (event) => void events.push(event),
-    sent: (message, time) => void lines.push({ type: 'send', time, ...message }),
+    sent: (sent, time) => void lines.push({ type: 'send', time, ...sent }),
     received: ({ id }, time) => void lines.push({ type: 'recv', time, id }),
   };
   const outcome = await runSimulation({ options, program, journals: [journal] });
@@ -64,7 +64,7 @@ it('the control run blames no fault when the failure also occurs without faults'
   ]);
 });
 
-const store = assign(({ context, event: { body } }) => ({
+const store = assign(({ context, event: { body } }: any) => ({
   values: { ...context.values, [body.key]: body.value },
 }));
 
@@ -86,7 +86,7 @@ const faultyStore = setup({
     write: {
       actions: [
         store,
-        emit(({ event: { body } }) => ({
+        emit(({ event: { body } }: any) => ({
           type: 'send',
           dest: 'n1',
           body: { type: 'copy', key: body.key, value: body.value },
