@@ -1,7 +1,7 @@
 import { isRpcError, RpcError } from '../../node/api/rpc-error.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { SERVICE_PORT } from '../service-port.ts';
-import type { ClientTransport } from './transports/client-transport.ts';
+import { type ClientTransport, markAsIndefinite } from './transports/client-transport.ts';
 import { sleep } from './sleep.ts';
 
 /** Connection and timeout options for `connect()`. */
@@ -15,9 +15,10 @@ export interface ClientOptions {
   cluster?: string;
   /**
    * HTTP URL of the service. Defaults to `http://127.0.0.1:4280`. In a browser, this can be a path
-   * on the page's origin, such as `/orders`.
+   * on the page's origin, such as `/orders`. To fail over between the processes of one service,
+   * pass an array. The client uses one address until an attempt fails, and then the next address.
    */
-  address?: string;
+  address?: string | readonly string[];
   /**
    * Timeout of the first attempt, in milliseconds. Defaults to 700, slightly longer than a node
    * waits for a leader. The timeout doubles after each attempt that times out, up to 5,000.
@@ -71,9 +72,9 @@ async function createTransport(options: ClientOptions): Promise<ClientTransport>
 interface PendingRequest {
   body: Body;
   msgId: number;
-  mayRepeat: boolean;
+  isIdempotent: boolean;
   holdMs: number;
-  end: number;
+  deadline: number;
   signal: AbortSignal | undefined;
 }
 
@@ -119,14 +120,7 @@ export class ServiceClient {
     const msgId = ++this.#lastId;
     this.#incomplete.add(msgId);
     try {
-      return await this.#sendWithRetries({
-        body,
-        msgId,
-        mayRepeat: isIdempotent,
-        holdMs,
-        end: deadline,
-        signal,
-      });
+      return await this.#sendWithRetries({ body, msgId, isIdempotent, holdMs, deadline, signal });
     } finally {
       this.#incomplete.delete(msgId);
       const next = countsTowardLimit && this.#queue.shift();
@@ -158,9 +152,9 @@ export class ServiceClient {
   async #sendWithRetries({
     body,
     msgId,
-    mayRepeat: isIdempotent,
+    isIdempotent,
     holdMs,
-    end: deadline,
+    deadline,
     signal,
   }: PendingRequest): Promise<object> {
     const { timeoutMs: initialTimeoutMs = 700 } = this.#options;
@@ -183,21 +177,27 @@ export class ServiceClient {
         if (engine < 2 && !isIdempotent) engine = await this.#getEngineVersion(timeoutMs);
         const [first_incomplete = msgId] = this.#incomplete;
         const repeated_after_ms = Math.ceil(performance.now() - startedAt);
-        const requestBody = Object.assign(
-          {},
-          body,
-          engine > 1 && { first_incomplete },
-          engine > 2 && indeterminateError !== undefined && { repeated_after_ms },
-        );
+        // An actor that ignores a repeated event must also ignore a delayed earlier attempt.
+        const reportsRetries = engine > 2 || (isIdempotent && body.type === 'send');
+        const requestBody = {
+          ...body,
+          ...(engine > 1 && { first_incomplete }),
+          ...(reportsRetries && indeterminateError !== undefined && { repeated_after_ms }),
+        };
         return await this.#transport.call(requestBody, msgId, timeoutMs + holdMs, signal);
       } catch (error) {
         signal?.throwIfAborted();
         const hadNoEffect =
           isRpcError(error, 'temporarily-unavailable') || isRpcError(error, 'node-not-found');
-        const isIndeterminate = isRpcError(error) && !error.isDefinite && error.reason !== 'custom';
+        const isIndeterminate = isRpcError(error, 'timeout') || isRpcError(error, 'crash');
         if (isIndeterminate) indeterminateError = error;
         if (this.#transport.hasEnded) throw indeterminateError ?? error;
-        if (!(hadNoEffect || ((isIdempotent || engine > 1) && isIndeterminate))) throw error;
+        if (!(hadNoEffect || ((isIdempotent || engine > 1) && isIndeterminate))) {
+          // These errors arise before deduplication, so they say nothing about earlier attempts.
+          const wasTurnedAway =
+            isRpcError(error, 'malformed-request') || isRpcError(error, 'not-supported');
+          throw wasTurnedAway && indeterminateError ? markAsIndefinite(error) : error;
+        }
         // Prefer an earlier indeterminate error, because that attempt may have taken effect.
         if (performance.now() > deadline)
           throw withAttemptCount(indeterminateError ?? error, attempts, startedAt);

@@ -1,4 +1,4 @@
-import { RpcError } from '../../../node/api/rpc-error.ts';
+import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import type { Body } from '../../../node/wire/message.ts';
 
 /** Sends requests to a service over HTTP, over NATS, or in the same process. */
@@ -22,6 +22,20 @@ export interface ClientTransport {
    */
   call(body: Body, msgId: number, timeoutMs: number, signal?: AbortSignal): Promise<object>;
   close(): Promise<void>;
+}
+
+/** Returns whether an attempt failed for a reason that may not affect the other nodes. */
+export function shouldTryAnotherNode(error: unknown): boolean {
+  const reasons = ['timeout', 'crash', 'node-not-found', 'temporarily-unavailable'];
+  return isRpcError(error) && reasons.includes(error.reason);
+}
+
+/**
+ * Marks an error whose code normally rules out an effect, although this request may have had one.
+ * The code stays, because callers react to it, for example by showing a login page.
+ */
+export function markAsIndefinite(error: RpcError): RpcError {
+  return Object.defineProperty(error, 'isDefinite', { value: false });
 }
 
 /**

@@ -4,7 +4,12 @@ import { parseJson, stringifyExact } from '../../../node/wire/exact-json.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import { CLIENT_HEADER, NUMBER_HEADER } from '../../http/headers.ts';
 import { getEngineVersion, type NodeReport } from '../../nats/node-report.ts';
-import { type ClientTransport, DeniedActorsError } from './client-transport.ts';
+import {
+  type ClientTransport,
+  DeniedActorsError,
+  markAsIndefinite,
+  shouldTryAnotherNode,
+} from './client-transport.ts';
 import { type HttpRequest, sendByHttp } from './send-by-http.ts';
 import { uniqueId } from '../unique-id.ts';
 
@@ -20,64 +25,119 @@ export type ResponseCheck = (response: {
 }) => void;
 
 /**
- * Creates an HTTP transport. `address` can include a path. In a browser, it can be just a path on
- * the page's origin.
+ * Statuses with which a proxy or the host application refuses a request without forwarding it. Any
+ * other response can follow a request that the service has already applied.
+ */
+const REFUSALS = new Set([301, 302, 307, 308, 400, 401, 403, 404, 405, 407, 413, 414, 415, 431]);
+
+/**
+ * Creates an HTTP transport. It uses one address until an attempt fails, and then the next address.
+ * An address can include a path. In a browser, it can be just a path on the page's origin.
+ *
+ * @throws TypeError if a list of addresses is empty or has an invalid entry
  */
 export function createHttpTransport(
-  address: string,
+  address: string | readonly string[],
   checkResponse?: ResponseCheck,
 ): ClientTransport {
-  const client = uniqueId();
+  const client = uniqueId(); // The same at every address, so that any node recognizes a retry.
+  const addresses = typeof address === 'string' ? [address] : validateAddresses(address);
+  const endpoints = addresses.map((url) => createEndpoint(url, checkResponse));
+  let current = 0;
+  async function withFailover<T>(
+    attempt: (fetchReply: Endpoint) => Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    const index = current;
+    try {
+      return await attempt(endpoints[index] as Endpoint);
+    } catch (error) {
+      // Concurrent requests that fail at one address advance the selection only once.
+      if (index === current && !signal?.aborted && shouldTryAnotherNode(error)) {
+        current = (index + 1) % endpoints.length;
+      }
+      throw error;
+    }
+  }
+  return {
+    engine: (timeoutMs) =>
+      withFailover(async (fetchReply) => {
+        try {
+          const report = await fetchReply('status', { timeoutMs });
+          return getEngineVersion(report as unknown as NodeReport);
+        } catch (error) {
+          // Version 0.1 has no /status route, and an application may deny access to it.
+          if (isRpcError(error, 'not-supported') || isRpcError(error, 'malformed-request'))
+            return 0;
+          if (!isRpcError(error) || error.isDefinite) throw error;
+          // The request itself has not been sent yet, so a retry is safe.
+          throw new RpcError('temporarily-unavailable', error.message);
+        }
+      }),
+    call: ({ type, ...fields }, msgId, timeoutMs, signal) =>
+      withFailover(async (fetchReply) => {
+        const headers = { [CLIENT_HEADER]: client, [NUMBER_HEADER]: String(msgId) };
+        const body = stringifyExact(fields);
+        const reply = await fetchReply(type, { method: 'POST', headers, body, timeoutMs, signal });
+        if (Array.isArray(reply['refused'])) throw new DeniedActorsError(reply);
+        return unwrapReply(reply);
+      }, signal),
+    close: async () => {},
+  };
+}
+
+/** Checks every entry in advance. Otherwise, a typo in a later entry would go unnoticed until an outage. */
+function validateAddresses(addresses: readonly string[]): readonly string[] {
+  if (!Array.isArray(addresses) || addresses.length === 0) {
+    throw new TypeError('The "address" option must be a URL or a non-empty array of URLs');
+  }
+  const page = (globalThis as { location?: { href: string } }).location?.href;
+  const index = addresses.findIndex(
+    (url) =>
+      typeof url !== 'string' ||
+      !URL.canParse(url, page) ||
+      !/^https?:$/.test(new URL(url, page).protocol),
+  );
+  if (index === -1) return addresses;
+  // The entry is not quoted, because it may contain a token.
+  throw new TypeError(
+    `Invalid entry ${index + 1} in the "address" option. Use a URL such as http://127.0.0.1:4280`,
+  );
+}
+
+/** Sends a request to one address. Resolves only to a reply from the service, which may be an error reply. */
+type Endpoint = (path: string, request: HttpRequest) => Promise<Body>;
+
+function createEndpoint(address: string, checkResponse?: ResponseCheck): Endpoint {
   const baseUrl = address.replace(/\/$/, '');
   const redactedUrl = baseUrl.replace(/\/\/[^/]*@/, '//'); // Error messages must not reveal the token.
-  const fetchReply = async (path: string, request: HttpRequest): Promise<Body> => {
+  return async (path, request) => {
     const { status, text } = await sendByHttp(`${baseUrl}/${path}`, request).catch((error) => {
       throw toConnectionError(error, redactedUrl);
     });
-    const body = parseReply(text, status);
-    checkResponse?.({ url: `${redactedUrl}/${path}`, requestType: path, status, body });
+    const url = `${redactedUrl}/${path}`;
+    const body = parseReply(text, status, request.method === 'POST');
+    checkResponse?.({ url, requestType: path, status, body });
     if (body) return body;
-    const summary = `${redactedUrl}/${path} returned HTTP ${status} with a body that is not a maelstate response`;
-    const details = `${summary}: ${text.slice(0, 80).trim()}`;
-    // The response came from a proxy or from the host application.
-    if (status >= 500 || status === 429) throw new RpcError('temporarily-unavailable', details);
+    const details = `${url} returned HTTP ${status} with a body that is not a maelstate response: ${text.slice(0, 80).trim()}`;
+    const isRefusal = REFUSALS.has(status);
+    if (status >= 400 && !isRefusal) throw new RpcError('timeout', details);
     const advice = getAuthAdvice(status);
     if (advice === undefined) throw new RpcError('not-supported', details);
-    throw new RpcError('malformed-request', `${advice}. ${details}`);
-  };
-  return {
-    async engine(timeoutMs) {
-      try {
-        return getEngineVersion(
-          (await fetchReply('status', { timeoutMs })) as unknown as NodeReport,
-        );
-      } catch (error) {
-        // Version 0.1 has no /status route, and an application may deny access to it.
-        if (isRpcError(error, 'not-supported') || isRpcError(error, 'malformed-request')) return 0;
-        if (!isRpcError(error, 'timeout')) throw error;
-        // Nothing was sent yet, so a retry is safe.
-        throw new RpcError('temporarily-unavailable', error.message);
-      }
-    },
-    async call({ type, ...fields }, msgId, timeoutMs, signal) {
-      const headers = { [CLIENT_HEADER]: client, [NUMBER_HEADER]: String(msgId) };
-      const body = stringifyExact(fields);
-      const reply = await fetchReply(type, { method: 'POST', headers, body, timeoutMs, signal });
-      if (Array.isArray(reply['refused'])) throw new DeniedActorsError(reply);
-      return unwrapReply(reply);
-    },
-    close: async () => {},
+    const error = new RpcError('malformed-request', `${advice}. ${details}`);
+    throw isRefusal ? error : markAsIndefinite(error);
   };
 }
 
 /**
  * Parses a service reply. Returns `undefined` for responses from a proxy or the host application,
- * including their JSON errors.
+ * including their JSON responses.
  */
-function parseReply(text: string, status: number): Body | undefined {
+function parseReply(text: string, status: number, needsType: boolean): Body | undefined {
   try {
-    const body = parseJson(text) as Body | null;
-    return body && (status < 400 || body.type === 'error') ? body : undefined;
+    const body = parseJson(text) as Body;
+    if (body.type === 'error') return typeof body['code'] === 'number' ? body : undefined;
+    return status < 300 && (!needsType || typeof body.type === 'string') ? body : undefined;
   } catch {
     return undefined;
   }

@@ -14,7 +14,7 @@ import {
   type NodeReport,
 } from '../../nats/node-report.ts';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
-import type { ClientTransport } from './client-transport.ts';
+import { type ClientTransport, shouldTryAnotherNode } from './client-transport.ts';
 import { raceWithAbort } from '../sleep.ts';
 
 interface PendingReply {
@@ -49,7 +49,7 @@ export async function createNatsCaller(
       rejectRequests(msgIds, error as RpcError);
     }
   };
-  const lists = new MessageBatcher(publish);
+  const batcher = new MessageBatcher(publish);
   const disconnectedMessage = `Lost the connection to NATS at ${url}`;
   const checkConnection = () => {
     if (!wire.isOpen) throw new RpcError('temporarily-unavailable', disconnectedMessage);
@@ -102,11 +102,11 @@ export async function createNatsCaller(
         });
         const line = encodeMessage({ src: id, dest: node ?? cluster, body }, msgId);
         const dest = node === undefined ? getAnyNodeSubject(cluster) : wire.getSubject(node);
-        if (takesLists) lists.add(dest, line, msgId);
+        if (takesLists) batcher.add(dest, line, msgId);
         else publish(dest, line, [msgId]);
         return unwrapReply(await raceWithAbort(reply, signal));
       } catch (error) {
-        if (shouldTryAnotherNode(error as RpcError)) selector.forget(node);
+        if (shouldTryAnotherNode(error)) selector.forget(node);
         throw error;
       } finally {
         clearTimeout(timer);
@@ -115,10 +115,6 @@ export async function createNatsCaller(
     },
     close: () => wire.close(),
   };
-}
-
-function shouldTryAnotherNode({ reason }: RpcError): boolean {
-  return ['timeout', 'node-not-found', 'temporarily-unavailable'].includes(reason);
 }
 
 /** How long to wait for node status reports. */
