@@ -23,7 +23,10 @@ export interface HttpServerOptions {
   port?: number;
   /** The bind address. Defaults to loopback. A service requires a token on any other address. */
   host?: string;
-  /** Required for every request except `GET` and `HEAD` requests for `/health` and `/ready`. */
+  /**
+   * Required for every request except `GET` and `HEAD` requests for `/health` and `/ready`. A
+   * trailing line break is ignored.
+   */
   token?: string;
   /** Browser origins that are allowed to send requests, such as `https://shop.example`. */
   origins?: string[];
@@ -75,7 +78,7 @@ export async function listen(
   const handler =
     token === undefined && origins.length === 0
       ? fetch
-      : withAccessControl(fetch, token, origins, probes);
+      : withAccessControl(fetch, token?.trimEnd(), origins, probes);
   const server = createAdaptorServer({
     hostname: LOOPBACK, // Used for requests without a Host header, which HTTP/1.0 allows.
     fetch: token === undefined ? rejectCrossSiteRequests(handler, host, origins) : handler,

@@ -15,7 +15,9 @@ const EXAMPLE = 'warehouse=http://127.0.0.1:4281,shipment=nats://HOST:4222/CLUST
  */
 export function parseAddresses(text: string): Map<string, ServiceAddress> {
   const entries: string[][] = [];
-  for (const item of text.split(',').map((entry) => entry.trim())) {
+  // A token that was read from a file ends in a line break.
+  const list = text.replaceAll(/[\r\n]+@/g, '@');
+  for (const item of list.split(',').map((entry) => entry.trim())) {
     if (item === '') continue;
     const previous = entries.at(-1);
     if (previous && !item.includes('=')) previous.push(item);
