@@ -311,13 +311,10 @@ export class OutboxDispatcher {
       request,
     );
     if (response.delivery === key) return response;
-    if (response.delivery === undefined) {
-      // Earlier releases don't echo the key, and they acknowledge a duplicate with an empty response. An
-      // empty response proves nothing, so it counts only if the service runs the receiving machine.
-      const hasOutcome =
-        typeof response.taken === 'boolean' ||
-        typeof (response.refused ?? response.waits) === 'string';
-      if (hasOutcome || (await this.#probe(delivery))) return response;
+    // A proxy can also send a response without the key, so it counts only from a release that never echoes the key.
+    // Those releases also predate the `status` filter: they ignore an invalid status, and later releases reject it.
+    if (response.delivery === undefined && (await this.#probe(delivery, { status: 'probe' }))) {
+      return response;
     }
     const text = `The response from the service for machine "${to.machine}" does not acknowledge this delivery. Check its address in the "remotes" option.`;
     throw new RpcError('not-supported', text);
@@ -327,12 +324,13 @@ export class OutboxDispatcher {
    * Checks with a small read-only request that the service is up and runs the receiving machine. The
    * request needs the same authorization as a delivery.
    */
-  async #probe({ to: { machine }, key }: Delivery): Promise<boolean> {
+  async #probe({ to: { machine }, key }: Delivery, filter?: { status: string }): Promise<boolean> {
     try {
       const reply = await this.#environment.ask(machine, {
         type: 'undelivered',
         machine,
         delivery: key,
+        ...filter,
       });
       return 'events' in reply && Array.isArray(reply.events);
     } catch {
