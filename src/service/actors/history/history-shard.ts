@@ -56,8 +56,7 @@ export class HistoryShard {
   }
 
   add(line: string): void {
-    // If the disk cannot keep up, the buffer is dropped, and the history has a gap.
-    if (this.#bufferedBytes > this.#limits.bytes) this.#bufferedBytes = 0;
+    if (this.#bufferedBytes > this.#limits.bytes + FLUSH_THRESHOLD_BYTES) this.#shrinkBuffer();
     const wasBelowThreshold = this.#bufferedBytes < FLUSH_THRESHOLD_BYTES;
     const text = `\n${line}`;
     this.#ensureCapacity(3 * text.length);
@@ -94,6 +93,14 @@ export class HistoryShard {
     });
   }
 
+  /** Evicts lines when the disk cannot keep up. Tombstones stay, because they also apply to the file. */
+  #shrinkBuffer(): void {
+    const { events, bytes } = this.#limits;
+    const contents = this.#buffer.subarray(0, this.#bufferedBytes);
+    this.#buffer = joinLines(contents, evictLines(findLiveLines(contents, events), bytes));
+    this.#bufferedBytes = this.#buffer.length;
+  }
+
   #ensureCapacity(size: number): void {
     const { length } = this.#buffer;
     if (this.#bufferedBytes + size <= length) return;
@@ -127,41 +134,76 @@ export class HistoryShard {
 
 const [TAB, LINE_BREAK] = [9, 10];
 
+/** A line of a history file, as a range of bytes. */
+interface Line {
+  start: number;
+  end: number;
+  /** The size of this line and of its actor's later lines. It is 0 for a tombstone. */
+  depth: number;
+}
+
 /**
- * Returns the newest lines of each existing actor. If the file exceeds the size limit, the result
- * is at most half of that limit.
+ * Returns the newest lines of each existing actor. If the file exceeds the size limit, also evicts
+ * lines from the actors with the most history.
  */
 export function compactHistoryLines(
   contents: Buffer,
   { events, bytes }: HistoryLimits,
-  actorExists: (name: string) => boolean = () => true,
+  actorExists?: (name: string) => boolean,
 ): Buffer {
-  const maxBytes = contents.length > bytes ? bytes / 2 : bytes;
-  const counts = new Map<string, number>();
-  const retained: Buffer[] = [];
-  let length = 0;
+  const lines = findLiveLines(contents, events, actorExists).filter(({ depth }) => depth > 0);
+  return joinLines(contents, contents.length > bytes ? evictLines(lines, bytes) : lines);
+}
+
+/** Returns the last tombstone of each actor and up to `events` lines after it, newest first. */
+function findLiveLines(
+  contents: Buffer,
+  events: number,
+  actorExists: (name: string) => boolean = () => true,
+): Line[] {
+  const actors = new Map<string, { count: number; bytes: number }>();
+  const lines: Line[] = [];
   for (let [start, end] = [0, contents.length]; end > 0; end = start) {
     start = contents.lastIndexOf(LINE_BREAK, end - 1);
     const nameEnd = contents.indexOf(TAB, start + 1);
     if (start === -1) break;
     if (nameEnd === -1 || nameEnd > end) continue; // Skip a torn line.
-    const name = contents.toString('latin1', start, nameEnd);
-    const count =
-      counts.get(name) ?? (actorExists(contents.toString('utf8', start + 1, nameEnd)) ? 0 : events);
-    const payloadStart = contents.toString(
-      'latin1',
-      nameEnd + 1,
-      Math.min(end, nameEnd + 2 + HISTORY_TOMBSTONE.length),
-    );
-    const isTombstone = payloadStart === HISTORY_TOMBSTONE;
-    counts.set(name, isTombstone ? events : count + 1);
-    if (isTombstone || count >= events) continue;
-    length += end - start;
-    if (length > maxBytes) break;
-    retained.push(contents.subarray(start, end));
+    const name = contents.toString('utf8', start + 1, nameEnd);
+    const actor = actors.get(name) ?? { count: actorExists(name) ? 0 : Infinity, bytes: 0 };
+    actors.set(name, actor);
+    const isTombstone =
+      end - nameEnd - 1 === HISTORY_TOMBSTONE.length &&
+      contents.toString('latin1', nameEnd + 1, end) === HISTORY_TOMBSTONE;
+    if (isTombstone && actor.count < Infinity) {
+      actor.count = Infinity;
+      lines.push({ start, end, depth: 0 });
+    } else if (actor.count++ < events) {
+      lines.push({ start, end, depth: (actor.bytes += end - start) });
+    }
   }
-  return Buffer.concat(retained.toReversed());
+  return lines;
 }
+
+/**
+ * Repeatedly drops the oldest line of the actor with the most history, until at most nine tenths of
+ * `bytes` remain. Because compaction is expensive, it also makes room by halving the largest
+ * history, but not below half of `bytes` in total.
+ */
+function evictLines(lines: readonly Line[], bytes: number): readonly Line[] {
+  if (lines.reduce((sum, { start, end }) => sum + end - start, 0) <= 0.9 * bytes) return lines;
+  const byDepth = lines.toSorted((a, b) => a.depth - b.depth);
+  const maxDepth = (byDepth.at(-1)?.depth ?? 0) / 2;
+  let total = 0;
+  return byDepth
+    .filter(({ start, end, depth }) => {
+      total += end - start;
+      return depth === 0 || total <= (depth <= maxDepth ? 0.9 : 0.5) * bytes;
+    })
+    .toSorted((a, b) => b.start - a.start);
+}
+
+const joinLines = (contents: Buffer, newestFirst: readonly Line[]) =>
+  Buffer.concat(newestFirst.map(({ start, end }) => contents.subarray(start, end)).toReversed());
 
 function createMemoryStorage(): TextStorage {
   let chunks: Buffer[] = [];

@@ -53,16 +53,16 @@ export class ActorHistoryStore {
   #hasFailed = false;
 
   /**
-   * @param hidden the names of the properties to redact
+   * @param redactedNames the names of the properties to redact
    * @param node if it has no `folder`, the history is stored in memory
    */
   constructor(
     machine: AnyStateMachine,
-    hidden: readonly string[] = [],
+    redactedNames: readonly string[] = [],
     { events, bytes }: HistoryLimits,
     { folder, log }: Pick<SidecarNode, 'folder' | 'log'>,
   ) {
-    this.#encode = createHistoryEncoder(machine, hidden);
+    this.#encode = createHistoryEncoder(machine, redactedNames);
     this.#directory = folder && join(folder, 'history');
     this.#maxRecords = events + 1;
     const onWriteResult = (problem?: Error) => {
