@@ -2,6 +2,7 @@ import type { AnyStateMachine } from 'xstate';
 import type { PersistedChange } from '../host/host-environment.ts';
 import { pack, unpack } from '../serialization.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
+import { maskErrorsIn } from './mask-errors.ts';
 import { redactProperties, redactSerializedActor } from './redact.ts';
 
 /** Serializes one change of an actor as a history record. */
@@ -10,20 +11,29 @@ export type HistoryEncoder = (actor: PersistedActor, change: PersistedChange) =>
 /**
  * Returns a function that serializes a history entry as three tab-separated JSON strings: metadata, events, and state.
  *
- * @param hidden names of the fields to redact
+ * @param redactedNames names of the fields to redact
  */
 export function createHistoryEncoder(
   machine: AnyStateMachine,
-  hidden: readonly string[] = [],
+  redactedNames: readonly string[] = [],
 ): HistoryEncoder {
-  const redacts = hidden.length > 0;
+  const redacts = redactedNames.length > 0;
+  const redact = <T>(value: T) =>
+    redactProperties(maskErrorsIn(value, redactedNames), redactedNames);
   return ({ version, beganAt, changedAt, text }, { happened, emitted, from, sent }) => {
     const events = sent?.map(({ key, to, event }) => ({
       key,
       to,
-      event: redacts ? pack(redactProperties(unpack(event), hidden)) : event,
+      event: redacts || event.includes('rror"') ? pack(redact(unpack(event))) : event,
     }));
-    const metadata = JSON.stringify({ version, beganAt, changedAt, emitted, from, sent: events });
-    return `${metadata}\t${happened}\t${redacts ? redactSerializedActor(machine, text, hidden) : text}`;
+    const metadata = JSON.stringify({
+      version,
+      beganAt,
+      changedAt,
+      emitted: redacts ? redact(emitted) : emitted,
+      from,
+      sent: events,
+    });
+    return `${metadata}\t${happened}\t${redacts ? redactSerializedActor(machine, text, redactedNames) : text}`;
   };
 }

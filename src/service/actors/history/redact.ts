@@ -1,45 +1,19 @@
 import type { AnyStateMachine } from 'xstate';
 import { deserializeActorState, serializeActorState } from '../system/persisted-actor.ts';
 import type { PersistedActorSnapshot } from '../system/system-actor.ts';
-import { errorToRecord, METADATA, restoreError } from '../values/errors.ts';
-import { defineOwnProperty, isError, isPlainObject, padWithHoles } from '../values/properties.ts';
-
-const REDACTED = '(hidden)';
+import { copyMembers } from './copy-members.ts';
+import { REDACTED } from './mask-text.ts';
 
 /**
  * Returns a copy of a value in which every property with one of these names is redacted, at any
  * depth.
  */
 export function redactProperties<T>(value: T, names: readonly string[]): T {
-  // Each object is copied once, which preserves cycles and shared references.
   const copies = new Map<unknown, unknown>();
-  const redact = (part: unknown): unknown => {
-    if (copies.has(part)) return copies.get(part);
-    const remember = <C>(copy: C) => (copies.set(part, copy), copy);
-    if (part instanceof Set) {
-      const copy = remember(new Set());
-      for (const member of part) copy.add(redact(member));
-      return copy;
-    }
-    if (part instanceof Map) {
-      const copy = remember(new Map());
-      for (const [key, member] of part) copy.set(redact(key), redactProperty(key, member));
-      return copy;
-    }
-    if (isError(part)) {
-      const copy = remember(new Error());
-      const { [METADATA]: metadata, ...fields } = errorToRecord(part);
-      return restoreError(copy, { ...(redact(fields) as object), [METADATA]: metadata });
-    }
-    if (!Array.isArray(part) && !isPlainObject(part)) return part;
-    const copy = remember(Array.isArray(part) ? [] : Object.create(Object.getPrototypeOf(part)));
-    for (const [key, member] of Object.entries(part))
-      defineOwnProperty(copy, key, redactProperty(key, member));
-    if (Array.isArray(part)) padWithHoles(copy, part.length);
-    return copy;
-  };
-  const redactProperty = (name: string, part: unknown) =>
-    names.includes(name) ? REDACTED : redact(part);
+  const redact = (part: unknown): unknown =>
+    copyMembers(part, copies, (member, key) =>
+      names.includes(key as string) ? REDACTED : redact(member),
+    );
   return redact(value) as T;
 }
 

@@ -9,6 +9,7 @@ import type {
   PersistedChange,
   DeliveryUpdates,
 } from '../host/host-environment.ts';
+import { maskText } from '../history/mask-text.ts';
 import { logRateLimited } from '../host/rate-limited-log.ts';
 import { decodePayload } from '../serialization.ts';
 import { checkCreateByEvent, validateActorRequest } from '../errors.ts';
@@ -19,7 +20,7 @@ import { getActorStatus, machineDefinesEvent, stringifyStateValue } from '../sys
 import type { Delivery } from '../store/deliveries.ts';
 import { decodeSentEvent } from './delivery.ts';
 import { type Reference, getRootActorSessionId } from './reference.ts';
-import { getCreateOn } from '../machine-module.ts';
+import { getCreateOn, getRedactedNames } from '../machine-module.ts';
 
 /** Limit on the reason for a rejection, in characters. Both the sender and the receiver store it. */
 const MAX_REASON_LENGTH = 4000;
@@ -173,7 +174,7 @@ export async function receiveDelivery(
     if (error instanceof MigrationBlockedError) return { waits: `${name}/${id}: ${error.message}` };
     if (isRpcError(error)) throw error;
     return reject(
-      `Actor ${name}/${id} threw while processing the event, so the event was rejected: ${getErrorMessage(error)}`,
+      `Actor ${name}/${id} threw while processing the event, so the event was rejected: ${maskText(getErrorMessage(error), getRedactedNames(module))}`,
     );
   }
 }

@@ -1,0 +1,147 @@
+import { pack, unpack } from '../serialization.ts';
+import { Tagged } from '../values/encoder.ts';
+import { isError, isPlainObject } from '../values/properties.ts';
+import { copyMembers } from './copy-members.ts';
+import { CREDENTIAL_SUFFIX, maskText, REDACTED, toAlternatives } from './mask-text.ts';
+
+/*
+ * The error of an HTTP client refers to its request, including the credentials. This module masks
+ * them in the errors that are recorded without the machine asking for it. It works on serialized
+ * text, because serialization has already reduced class instances to their plain data, and because
+ * the running machine must keep seeing the original error.
+ */
+
+/** Binary data is stored as Base64, which hides the names of raw headers. */
+const MAY_HAVE_CREDENTIALS = new RegExp(`${CREDENTIAL_SUFFIX}|Uint8Array`, 'i');
+
+/** The types that `serializeActorState` adds. They pass through unchanged. */
+const REFERENCE_TYPES = ['Actor', 'Place', 'Snapshot'];
+
+/** The parts of an actor's snapshot that can hold an error. */
+interface StoredSnapshot {
+  error?: unknown;
+  children?: Record<string, { snapshot?: StoredSnapshot }>;
+}
+
+/** The parts of a serialized actor, or of the events of a history entry, that can hold a recorded error. */
+interface StoredValue {
+  snapshot?: StoredSnapshot;
+  ended?: Map<string, { snapshot?: StoredSnapshot | Tagged }>;
+  tasks?: { args: { event: unknown }; params: unknown }[];
+  events?: unknown[];
+}
+
+/**
+ * Masks credentials, and the properties in `names`, in the errors of a serialized actor or of
+ * serialized history events. That covers failed actors and the arguments of pending actions.
+ * Contexts, inputs, outputs, and timers belong to the machine and stay unchanged.
+ */
+export function maskRecordedErrors(text: string, names: readonly string[] = []): string {
+  // This runs for every step, and most steps have no error.
+  if (!text.includes('rror"') || (names.length === 0 && !MAY_HAVE_CREDENTIALS.test(text))) {
+    return text;
+  }
+  const jsonStart = text.search(/\S/); // Tagged JSON starts with a space.
+  const isJson = text[jsonStart] === '{';
+  const stored: StoredValue = isJson ? JSON.parse(text) : unpackWithReferences(text);
+  const masker = new ErrorMasker(names);
+  const maskSnapshot = (part: StoredSnapshot | Tagged | undefined) => {
+    const snapshot = (part instanceof Tagged ? part.payload : part) as StoredSnapshot | undefined;
+    if (snapshot?.error !== undefined) snapshot.error = masker.maskError(snapshot.error);
+    for (const child of Object.values(snapshot?.children ?? {})) maskSnapshot(child?.snapshot);
+  };
+  maskSnapshot(stored.snapshot);
+  for (const { snapshot } of stored.ended?.values() ?? []) maskSnapshot(snapshot);
+  for (const task of stored.tasks ?? []) {
+    task.args.event = masker.maskErrorsIn(task.args.event);
+    task.params &&= masker.maskErrorsIn(task.params);
+  }
+  stored.events &&= stored.events.map((event) => masker.maskErrorsIn(event));
+  if (masker.count === 0) return text;
+  return isJson ? text.slice(0, jsonStart) + JSON.stringify(stored) : packWithReferences(stored);
+}
+
+/** Returns a value in which the errors are replaced with masked copies. */
+export const maskErrorsIn = <T>(value: T, names: readonly string[]): T =>
+  new ErrorMasker(names).maskErrorsIn(value) as T;
+
+function unpackWithReferences(text: string): StoredValue {
+  // In a cycle, `devalue` revives the same payload several times.
+  const references = new Map<unknown, Tagged>();
+  const revive = (type: string) => (payload: unknown) => {
+    if (!references.has(payload)) references.set(payload, new Tagged(type, payload));
+    return references.get(payload);
+  };
+  return unpack(text, Object.fromEntries(REFERENCE_TYPES.map((type) => [type, revive(type)])));
+}
+
+function packWithReferences(value: StoredValue): string {
+  const reduce = (type: string) => (part: unknown) =>
+    part instanceof Tagged && part.type === type && part.payload;
+  return pack(value, Object.fromEntries(REFERENCE_TYPES.map((type) => [type, reduce(type)])));
+}
+
+/** Copies deserialized errors. The originals are never modified, because a context can share them. */
+class ErrorMasker {
+  /** How many values were masked. */
+  count = 0;
+  readonly #names: readonly string[];
+  readonly #secretName: RegExp;
+  /** The masked copy of each object that is part of an error. */
+  readonly #masked = new Map<unknown, unknown>();
+
+  constructor(names: readonly string[]) {
+    this.#names = names;
+    const listed = names.length > 0 ? `|${toAlternatives(names)}` : '';
+    this.#secretName = new RegExp(`^(?:[\\w-]*(?:${CREDENTIAL_SUFFIX})${listed})$`, 'i');
+  }
+
+  /** Returns `value` itself if it holds nothing to mask. */
+  maskErrorsIn(value: unknown): unknown {
+    const { count } = this;
+    const copies = new Map<unknown, unknown>();
+    const visit = (part: unknown): unknown => {
+      if (isError(part) || this.#masked.has(part)) return this.maskError(part);
+      // A promise can reject with any value.
+      const isErrorEvent =
+        isPlainObject(part) &&
+        typeof part['type'] === 'string' &&
+        part['type'].startsWith('xstate.error.');
+      return copyMembers(part, copies, (member, key) =>
+        isErrorEvent && key === 'error' ? this.maskError(member) : visit(member),
+      );
+    };
+    const copy = visit(value);
+    return this.count === count ? value : copy;
+  }
+
+  /** Returns a masked copy of a thrown value. */
+  maskError(part: unknown): unknown {
+    if (typeof part === 'string') return this.#replace(part, maskText(part, this.#names));
+    if (part instanceof Uint8Array) {
+      const raw = Buffer.from(part).toString('latin1');
+      const masked = this.maskError(raw) as string;
+      return masked === raw ? part : Buffer.from(masked, 'latin1');
+    }
+    // An earlier occurrence may have been masked, so the value that holds this one must be replaced too.
+    if (this.count > 0 && this.#masked.has(part)) this.count++;
+    return copyMembers(part, this.#masked, (member, key) =>
+      member !== undefined && this.#isSecret(part, key)
+        ? this.#replace(member, REDACTED)
+        : this.maskError(member),
+    );
+  }
+
+  /** Headers can be properties, map entries, a list such as `rawHeaders`, or objects with a `name` and a `value`. */
+  #isSecret(owner: unknown, key: unknown): boolean {
+    const isSecretName = (name: unknown) => typeof name === 'string' && this.#secretName.test(name);
+    if (isSecretName(key)) return true;
+    if (Array.isArray(owner)) return Number(key) % 2 === 1 && isSecretName(owner[Number(key) - 1]);
+    return key === 'value' && isPlainObject(owner) && isSecretName(owner['name'] ?? owner['key']);
+  }
+
+  #replace(value: unknown, replacement: string): string {
+    if (value !== replacement) this.count++;
+    return replacement;
+  }
+}

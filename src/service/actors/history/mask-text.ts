@@ -1,0 +1,78 @@
+export const REDACTED = '(hidden)';
+
+/** How the names of credential headers end. This includes `Proxy-Authorization` and `Set-Cookie`. */
+export const CREDENTIAL_SUFFIX = 'authorization|cookies?';
+
+/** The start of a word, which can follow an escaped line break. */
+const WORD_START = String.raw`(?:(?<!\w)|(?<=\\[rn]))`;
+
+/** Separates a name from its value: `name: v`, `name=v`, `'name' => v`, `'name', 'v'`, or `'name', value: v`. */
+const SEPARATOR = String.raw`(?:\\*["'])?[ \t]*(?::|=>?)[ \t]*|\\*["'],\s*(?:\\*"?value\\*"?:\s*|(?=\\*["']))`;
+
+/** A string literal, including the pieces into which `util.inspect` splits a string with line breaks. */
+const QUOTED = /(["'`])(?:\\.|(?!\1)[^\\\n])*\1(?: \+\n\s*(["'`])(?:\\.|(?!\2)[^\\\n])*\2)*/y;
+
+/** The rest of a line, which ends at a real or an escaped line break. */
+const REST_OF_LINE = /.*?(?=\\r\\n|[\r\n]|$)/sy;
+
+/** Returns the source of a regular expression that matches any of these names literally. */
+export const toAlternatives = (names: readonly string[]): string =>
+  names.map((name) => String(name).replaceAll(/[^\w]/g, escapeCharacter)).join('|');
+
+const escapeCharacter = (character: string) =>
+  `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
+/**
+ * Masks the values of credential headers, and of the properties in `names`, in raw HTTP headers,
+ * JSON, and the output of `util.inspect`. Names match in any case. An unquoted value is masked up
+ * to the end of its line.
+ */
+export function maskText(text: string, names: readonly string[] = []): string {
+  const listed = names.length > 0 ? `|${WORD_START}(?:${toAlternatives(names)})` : '';
+  const label = new RegExp(`(?:${CREDENTIAL_SUFFIX}${listed})(?:${SEPARATOR})`, 'gi');
+  let masked = '';
+  let end = 0;
+  while (label.test(text)) {
+    const start = label.lastIndex;
+    const quoted = matchAt(QUOTED, text, start);
+    const quote = quoted.slice(0, 1);
+    const valueEnd = quoted === '' ? findUnquotedEnd(text, start) : start + quoted.length;
+    if (valueEnd === start) continue;
+    masked += `${text.slice(end, start)}${quote}${REDACTED}${quote}`;
+    end = label.lastIndex = valueEnd;
+  }
+  return masked + text.slice(end);
+}
+
+/** Replaces each occurrence of the text that `maskText` turned into `masked` with `masked`. */
+export function maskOriginal(text: string, masked: string): string {
+  const [head = '', ...tails] = masked.split(REDACTED);
+  if (head === '') return text;
+  let result = '';
+  let end = 0;
+  for (let start = text.indexOf(head); start !== -1; start = text.indexOf(head, end)) {
+    let index = start + head.length;
+    for (const tail of tails) {
+      index = tail === '' ? findUnquotedEnd(text, index) : text.indexOf(tail, index);
+      if (index === -1) return result + text.slice(end);
+      index += tail.length;
+    }
+    result += text.slice(end, start) + masked;
+    end = index;
+  }
+  return result + text.slice(end);
+}
+
+function matchAt(pattern: RegExp, text: string, index: number): string {
+  pattern.lastIndex = index;
+  return pattern.exec(text)?.[0] ?? '';
+}
+
+/** An object or array that is printed on several lines ends at the next line that is not indented further. */
+function findUnquotedEnd(text: string, start: number): number {
+  const line = matchAt(REST_OF_LINE, text, start);
+  const end = start + line.length;
+  if (!line.endsWith('{') && !line.endsWith('[')) return end;
+  const indent = matchAt(/ */y, text, text.lastIndexOf('\n', start) + 1);
+  return end + matchAt(new RegExp(`(?:\\n${indent} .*)*(?:\\n *[\\]}])?`, 'y'), text, end).length;
+}
