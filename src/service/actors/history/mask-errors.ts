@@ -87,7 +87,7 @@ class ErrorMasker {
   count = 0;
   readonly #names: readonly string[];
   readonly #secretName: RegExp;
-  /** The masked copy of each object that is part of an error. */
+  /** The masked copy of each part of an error, so that the part is also masked where it occurs alone. */
   readonly #masked = new Map<unknown, unknown>();
 
   constructor(names: readonly string[]) {
@@ -117,7 +117,11 @@ class ErrorMasker {
 
   /** Returns a masked copy of a thrown value. */
   maskError(part: unknown): unknown {
-    if (typeof part === 'string') return this.#replace(part, maskText(part, this.#names));
+    if (typeof part === 'string') {
+      const masked = maskText(part, this.#names);
+      if (masked !== part) this.#masked.set(part, masked);
+      return this.#replace(part, masked);
+    }
     if (part instanceof Uint8Array) {
       const raw = Buffer.from(part).toString('latin1');
       const masked = this.maskError(raw) as string;

@@ -6,14 +6,14 @@ import { assign, fromPromise, setup } from 'xstate';
  */
 export default setup({
   types: {
-    context: {} as { to: string; notes: string[]; at?: Date },
+    context: {} as { to: string; notes: string[]; at?: Date; problem?: string },
     events: {} as { type: 'note'; text: string } | { type: 'send'; at: Date },
     input: {} as { to: string },
   },
   actors: {
     carry: fromPromise(async ({ input }: { input: string[] }) => {
       await new Promise((resolve) => setTimeout(resolve, 60));
-      if (!input.includes('no stairs')) throw new Error('there are no stairs');
+      if (!input.includes('no stairs')) throw new Error('refused Cookie: id=ann\nthere are stairs');
       return 'signed';
     }),
   },
@@ -33,7 +33,10 @@ export default setup({
         src: 'carry',
         input: ({ context }) => context.notes,
         onDone: 'arrived',
-        onError: 'packed',
+        onError: {
+          target: 'packed',
+          actions: assign({ problem: ({ event }) => `Failed: ${(event.error as Error).message}` }),
+        },
       },
     },
     arrived: { after: { 150: 'forgotten' } },
