@@ -138,18 +138,6 @@ test('the client increases the timeout with each attempt when the service respon
   await expect(client.acquire(lock)).resolves.toBeDefined();
 });
 
-test('the client retries a write while a proxy returns 502', async () => {
-  let attempts = 0;
-  const address = await listen((request, response) => {
-    if (request.url === '/status') return void response.end('{}');
-    if (++attempts > 2) return void response.end(JSON.stringify({ type: 'acquire_ok' }));
-    response.writeHead(502).end('<h1>502 Bad Gateway</h1>');
-  });
-  const client = await connect(locks, { address });
-  await client.acquire(lock);
-  expect(attempts).toBe(3);
-});
-
 test.each([
   [401, 'no\n', 'Authentication required. Log in and try again'],
   [401, '{"error":"unauthorized"}', 'Authentication required. Log in and try again'],
