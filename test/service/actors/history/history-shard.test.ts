@@ -53,6 +53,38 @@ test('history compaction drops the oldest lines down to half of the size limit',
   expect(compacted.toString()).toMatch(/a99\t\.{5}$/);
 });
 
+test('history compaction evicts from the actor with the most history first', () => {
+  const quiet = Array.from({ length: 80 }, (_, index) => `${index + 100}\t.....`);
+  const busy = Array.from({ length: 70 }, (_, index) => `busy\t${String(index).padStart(44)}`);
+  const contents = Buffer.from(joinLines(...quiet, ...busy));
+  const compacted = compactHistoryLines(contents, { events: 100, bytes: 1000 }).toString();
+  expect(compacted).toMatch(/69$/);
+  expect(compacted.split('\n').filter((line) => line.endsWith('.'))).toEqual(quiet);
+});
+
+test('a burst of large lines erases neither the lines nor the tombstones of other actors', async () => {
+  const shard = new HistoryShard(undefined, { events: 100, bytes: 60_000 }, () => {});
+  shard.add('deleted\t1');
+  await shard.write();
+  for (const line of ['quiet\t1', `deleted\t${HISTORY_TOMBSTONE}`]) shard.add(line);
+  for (let index = 0; index < 70; index++) shard.add(`busy\t${String(index).padStart(20_000)}`);
+  await shard.write();
+  expect(await shard.readLines('quiet')).toEqual(['1']);
+  expect(await shard.readLines('deleted')).toEqual([]);
+  expect((await shard.readLines('busy')).at(-1)).toMatch(/69$/);
+});
+
+test('a restart keeps a history that is just below its size limit', async () => {
+  const file = join(directory, 'restarted');
+  const contents = joinLines(...Array.from({ length: 98 }, (_, index) => `${index + 100}\t.....`));
+  appendFileSync(file, contents);
+  const shard = new HistoryShard(file, { events: 9, bytes: 1000 }, () => {});
+  shard.add('a\t1');
+  await shard.write();
+  await shard.write();
+  expect(readFileSync(file, 'utf8')).toBe(contents + joinLines('a\t1'));
+});
+
 test.each([
   ['in memory', undefined],
   ['in a file', join(directory, 'one')],

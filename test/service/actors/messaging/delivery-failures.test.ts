@@ -30,7 +30,10 @@ async function startSenders(address: string) {
   return { senders, relay };
 }
 
-type Intercept = (body: string, forward: () => Promise<Response>) => Promise<Response> | Response;
+type Intercept = (
+  body: string,
+  forward: (body?: string) => Promise<Response>,
+) => Promise<Response> | Response;
 
 /** Starts a sender and a receiver, with an HTTP proxy between them that the test controls. */
 async function startWithProxy(intercept: Intercept, machine = notes) {
@@ -39,8 +42,10 @@ async function startWithProxy(intercept: Intercept, machine = notes) {
   const server = createServer(async (request, response) => {
     const body = await readText(request);
     if (request.url === '/receive') proxy.deliveries++;
-    const forward = () =>
-      receivers.fetch(new Request(`http://127.0.0.1${request.url}`, { method: 'POST', body }));
+    const forward = (text = body) =>
+      receivers.fetch(
+        new Request(`http://127.0.0.1${request.url}`, { method: 'POST', body: text }),
+      );
     const reply = await proxy.intercept(body, forward);
     response.writeHead(reply.status).end(await reply.text());
   });
@@ -89,10 +94,25 @@ test('an event stays pending if the address belongs to the service of another ma
   expect(await senders.undelivered()).toMatchObject([{ status: 'waiting' }]);
 });
 
-test('a receiver that does not echo the delivery key gets each event once, even if a response is lost', async () => {
+test.each([{}, { taken: true }, { refused: 'no' }])(
+  'an event arrives although a proxy answers one delivery with receive_ok and %j',
+  async (fields) => {
+    let requests = 0;
+    const { senders, relay, received } = await startWithProxy((_, forward) =>
+      requests++ === 0 ? Response.json({ type: 'receive_ok', ...fields }) : forward(),
+    );
+    await relay('s1');
+    await until(async () => (await senders.undelivered({ status: 'waiting' })).length === 0);
+    expect(await received()).toBe(1);
+  },
+);
+
+test('a receiver of an earlier release gets each event once, even if a response is lost', async () => {
   let responses = 0;
-  const { senders, relay, received } = await startWithProxy(async (_, forward) => {
-    const { delivery: _key, ...reply } = (await (await forward()).json()) as { delivery?: string };
+  const { senders, relay, received } = await startWithProxy(async (body, forward) => {
+    // Those releases ignore the `status` filter and don't echo the delivery key.
+    const response = await forward(JSON.stringify({ ...JSON.parse(body), status: undefined }));
+    const { delivery: _key, ...reply } = (await response.json()) as { delivery?: string };
     return responses++ === 0 ? new Response('lost', { status: 502 }) : Response.json(reply);
   });
   await relay('s1');
