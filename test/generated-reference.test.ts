@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
+import { parseCodeBlocks } from './support/markdown.ts';
 
 const root = join(import.meta.dirname, '..');
 const committed = join(root, 'docs/reference');
@@ -34,7 +35,20 @@ it.each<[page: string, load: () => Promise<object>]>([
   ['api/maelstate.md', () => import('../src/index.ts')],
   ['api/workload.md', () => import('../src/workload.ts')],
   ['api/raft.md', () => import('../src/replication/raft/index.ts')],
-])('%s has a section for every value that its entry point exports', async (page, load) => {
-  const headings = readPage(generated, page).match(/(?<=^### ).*/gm);
-  expect(headings).toEqual(expect.arrayContaining(Object.keys(await load())));
+])(
+  '%s has a section or a link for every value that its entry point exports',
+  async (page, load) => {
+    const names = readPage(generated, page).match(/(?<=^### ).*|(?<=\[`)\w+/gm);
+    expect(names).toEqual(expect.arrayContaining(Object.keys(await load())));
+  },
+);
+
+it('the API reference prints each declaration once, and omits internal types', () => {
+  const text = listApiPages(generated)
+    .map((page) => readPage(generated, page))
+    .join('');
+  const declarations = parseCodeBlocks(text).map((block) => block.text);
+  expect(declarations.filter((code, index) => declarations.indexOf(code) < index)).toEqual([]);
+  expect(declarations.filter((code) => code.startsWith('interface RaftState'))).toEqual([]);
+  expect(declarations.filter((code) => code.startsWith('interface NodeInput'))).toHaveLength(1);
 });

@@ -17,13 +17,49 @@ const DESCRIPTIONS: Record<string, string> = {
   'maelstate/fast': 'Run a machine with the fast interpreter.',
 };
 
+/** Unexported types that describe the implementation. Signatures name them, but no page prints them. */
+const INTERNAL_TYPES = new Set([
+  'Charts',
+  'CheckerFactory',
+  'ClientNodeNames',
+  'Command',
+  'CounterLog',
+  'Definitions',
+  'DeliveriesState',
+  'Earlier',
+  'Erasure',
+  'EventsByType',
+  'FaultFromDefinition',
+  'GossipContext',
+  'LegacyCheckerFactory',
+  'LogState',
+  'LogStorage',
+  'MessageDecoder',
+  'NodeProgram',
+  'PiecewiseSerializable',
+  'ProtocolSpecs',
+  'RaftState',
+  'ReplicatedService',
+  'SetLog',
+  'SimulatedClock',
+  'TransactionWrites',
+  'ValueSet',
+]);
+
+const SUPPORTING_PAGE = 'supporting-types.md';
+
 interface ApiExport {
   name: string;
   /** The declarations, or the dependency that the name is re-exported from. */
   target: Declaration[] | string;
+  /** The page of the entry point that exports the name. */
+  page: string;
 }
 
-/** Renders an index and one page for each typed entry point. The keys are the page paths. */
+/**
+ * Renders an index, one page for each typed entry point, and a page of unexported types. The keys
+ * are the page paths.
+ */
 export function renderApiPages(root: string): Record<string, string> {
   const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const entryPoints = new Map<string, string>(
@@ -32,48 +68,68 @@ export function renderApiPages(root: string): Record<string, string> {
     ),
   );
   const index = new DeclarationIndex(entryPoints);
-  const pages: Record<string, string> = {};
-  const rows: string[][] = [];
-  for (const [module, file] of entryPoints) {
-    const description = DESCRIPTIONS[module];
-    if (!description) throw new Error(`Add a description of "${module}" to ${import.meta.url}`);
-    const exports = index
+  const exports = [...entryPoints].flatMap(([module, file]) =>
+    index
       .listExports(file)
       .toSorted((a, b) => a.localeCompare(b, 'en'))
-      .map((name) => ({ name, target: index.resolveExport({ module, name }) }));
-    const page = `${module.split('/').at(-1)}.md`;
-    pages[`api/${page}`] = renderPage(module, description, exports, index);
-    rows.push([`[\`${module}\`](${page})`, description]);
+      .map((name) => ({
+        name,
+        target: index.resolveExport({ module, name }),
+        page: toPage(module),
+      })),
+  );
+  const pages: Record<string, string> = {};
+  const rows: string[][] = [];
+  for (const module of entryPoints.keys()) {
+    const description = DESCRIPTIONS[module];
+    if (!description) throw new Error(`Add a description of "${module}" to ${import.meta.url}`);
+    pages[`api/${toPage(module)}`] = renderPage(module, description, exports);
+    rows.push([`[\`${module}\`](${toPage(module)})`, description]);
   }
+  pages[`api/${SUPPORTING_PAGE}`] = [
+    '# Supporting types',
+    'The signatures in the [TypeScript API](README.md) use these types, which no entry point exports. Types that describe only the implementation are omitted.',
+    '## Types',
+    ...findSupportingTypes(exports, index).flatMap(renderExport),
+  ].join('\n\n');
   pages['api/README.md'] = [
     '# TypeScript API',
     'The package contains ES modules and has these entry points:',
     formatTable(['Entry point', 'Purpose'], rows),
+    `For types that appear in signatures but aren't exported, see [Supporting types](${SUPPORTING_PAGE}).`,
     '`maelstate/typescript` has no exports. Use `node --import maelstate/typescript` to run TypeScript files, such as tests, without a build step.',
   ].join('\n\n');
   return pages;
 }
 
+const toPage = (module: string) => `${module.split('/').at(-1)}.md`;
+
 const isType = ({ target }: ApiExport) =>
   typeof target !== 'string' && target.every((declaration) => declaration.isType);
 
-function renderPage(
-  module: string,
-  description: string,
-  exports: ApiExport[],
-  index: DeclarationIndex,
-): string {
+/** Returns whether two exports refer to the same declaration, under any name. */
+function isSameTarget(a: ApiExport, b: ApiExport): boolean {
+  if (typeof a.target === 'string') return a.target === b.target && a.name === b.name;
+  return a.target[0] === b.target[0];
+}
+
+/** Renders an entry point's page. A declaration is printed only for the first entry point that exports it. */
+function renderPage(module: string, description: string, allExports: ApiExport[]): string {
+  const printed: ApiExport[] = [];
+  const links: string[] = [];
+  for (const entry of allExports.filter(({ page }) => page === toPage(module))) {
+    const first = allExports.find((other) => isSameTarget(other, entry)) ?? entry;
+    if (first.page === entry.page) printed.push(entry);
+    else links.push(`[\`${entry.name}\`](${first.page}#${first.name.toLowerCase()})`);
+  }
   const groups: [heading: string, entries: ApiExport[]][] = [
-    ['## Functions, classes, and constants', exports.filter((entry) => !isType(entry))],
-    ['## Types', exports.filter(isType)],
-    [
-      '## Referenced types\n\nThe declarations above use these types, which this entry point does not export.',
-      findReferencedTypes(exports, index),
-    ],
+    ['## Functions, classes, and constants', printed.filter((entry) => !isType(entry))],
+    ['## Types', printed.filter(isType)],
   ];
   return [
     `# ${module}`,
-    `${description} For other entry points, see [TypeScript API](README.md).`,
+    `${description} See also [other entry points](README.md) and [supporting types](${SUPPORTING_PAGE}).`,
+    ...(links.length > 0 ? [`This entry point also exports ${links.join(', ')}.`] : []),
     ...groups.flatMap(([heading, entries]) =>
       entries.length > 0 ? [heading, ...entries.flatMap(renderExport)] : [],
     ),
@@ -81,10 +137,10 @@ function renderPage(
 }
 
 /** Returns the unexported types that the exports use directly, and the base types of those types. */
-function findReferencedTypes(exports: ApiExport[], index: DeclarationIndex): ApiExport[] {
+function findSupportingTypes(exports: ApiExport[], index: DeclarationIndex): ApiExport[] {
   const resolveNames = (file: string, code: string) =>
-    (code.replaceAll(/\/\*[^]*?\*\//g, '').match(/\b[A-Z]\w+/g) ?? []).flatMap((name) => {
-      const target = index.resolveName(file, name);
+    (code.replaceAll(/\/\*[^]*?\*\//g, '').match(/\b[A-Z]\w*[a-z]\w*/g) ?? []).flatMap((name) => {
+      const target = INTERNAL_TYPES.has(name) ? [] : index.resolveName(file, name);
       return typeof target === 'string' ? [] : target;
     });
   const exported = exports.flatMap(({ target }) => (typeof target === 'string' ? [] : target));
@@ -96,7 +152,11 @@ function findReferencedTypes(exports: ApiExport[], index: DeclarationIndex): Api
   }
   return [...referenced]
     .filter((declaration) => !exported.includes(declaration))
-    .map((declaration) => ({ name: declaration.name, target: [declaration] }))
+    .map((declaration) => ({
+      name: declaration.name,
+      target: [declaration],
+      page: SUPPORTING_PAGE,
+    }))
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
 }
 

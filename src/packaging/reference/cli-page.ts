@@ -17,9 +17,9 @@ interface Help {
 
 const INTRODUCTION = `# CLI reference
 
-This page calls the command \`lab\`. Run it as \`bin/lab\` in a clone of the repository, or as \`npx maelstate\` in a project that has the package installed.
+Run each command as \`npx maelstate\`, in a clone of the repository or in a project that has the package installed. In a clone, \`bin/lab\` is an alias.
 
-Every command accepts \`--help\` and \`--no-color\`. Setting the \`NO_COLOR\` environment variable also disables color. For the options that \`lab run\` passes to a service, see [Configuration](configuration.md). For exit codes, see [Errors and exit codes](errors.md).`;
+Every command accepts \`--help\` and \`--no-color\`. Setting the \`NO_COLOR\` environment variable also disables color. For the options that \`maelstate run\` passes to a service, see [Configuration](configuration.md). For exit codes, see [Errors and exit codes](errors.md).`;
 
 /** Sections that stay under their command even if another command has an identical one. */
 const NEVER_SHARED = new Set(['Arguments', 'Options', 'Examples']);
@@ -28,7 +28,7 @@ const GLOBAL_OPTION = /^(--no-color|-h, --help)/;
 /** Renders the `--help` output of every command. Shared option groups appear once, at the end. */
 export async function renderCliPage(root: string): Promise<string> {
   const readHelp = async (...args: string[]) => {
-    const { stdout } = await promisify(execFile)(join(root, 'bin/lab'), [...args, '--help']);
+    const { stdout } = await promisify(execFile)(join(root, 'bin/maelstate'), [...args, '--help']);
     return parseHelp(stdout);
   };
   const commandRows = (await readHelp()).sections
@@ -76,7 +76,7 @@ function renderCommand(command: Help & { name: string }, shared: HelpSection[]):
   const links = sections.filter(isShared).map(({ heading }) => formatHeadingLink(heading));
   return [
     `## ${name}`,
-    formatCodeBlock('sh', usage),
+    formatCodeBlock('sh', `npx ${usage}`),
     ...paragraphs.map(formatSentence),
     ...(links.length > 0 ? [`This command also accepts ${links.join(', ')}.`] : []),
     ...sections.filter((section) => !isShared(section)).map(renderSection),
@@ -85,7 +85,7 @@ function renderCommand(command: Help & { name: string }, shared: HelpSection[]):
 
 function renderSection({ heading, rows }: HelpSection): string {
   if (heading === 'Examples') {
-    return `Examples:\n\n${formatCodeBlock('sh', rows.map(([line]) => line).join('\n'))}`;
+    return `Examples:\n\n${formatCodeBlock('sh', rows.map(([line]) => line.replace(/^maelstate /, 'npx $&')).join('\n'))}`;
   }
   const cells = rows.map(([term, description]) => [formatCode(term), escapeText(description)]);
   return formatTable([heading, 'Description'], cells);
