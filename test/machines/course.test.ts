@@ -79,7 +79,7 @@ const testCases = [
     ]);
   }),
   ...howToNodes.map(([name, options, mutation]): [string, TestCase] => {
-    const command = `bin/lab test ${options} --bin machines/how-to/${name}.ts --simulate --time-limit 20`;
+    const command = `npx maelstate test ${options} --bin machines/how-to/${name}.ts --simulate --time-limit 20`;
     return [name, { trial: { command, shown: '' }, mutation }];
   }),
 ];
@@ -92,7 +92,7 @@ function getSolution({ command, file, change }: CommandExample): { path: string;
   return { path, source: readFileSync(join(root, path), 'utf8') };
 }
 
-/** Converts the flags of a `lab test` command to options for `simulate`. */
+/** Converts the flags of a `maelstate test` command to options for `simulate`. */
 function parseTestCommand(command: string): Omit<SimulatedTest, 'node'> {
   const listOptions = new Set(['nemesis', 'consistencyModels']);
   const [flags = '', nodeFlags = ''] = command.replace('-w ', '--workload ').split(' -- ');

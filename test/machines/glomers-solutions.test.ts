@@ -12,9 +12,7 @@ const root = join(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/tutorials/gossip-glomers.md'), 'utf8');
 const readStarter = (starter: string) =>
   readFileSync(join(root, 'src/cli/templates', starter), 'utf8');
-const solutions = [...page.matchAll(/<details>[^]*?<\/details>/g)].map(([text]) =>
-  parseCodeBlocks(text),
-);
+const EXTENSIONS = { python: 'py', go: 'go' };
 
 /** Each function replaces the starter's handler with a solution and returns the executable's path. */
 const builders = {
@@ -43,30 +41,33 @@ const builders = {
 const hasGo = process.env.THOROUGH && spawnSync('go', ['version']).status === 0;
 const languages = ['python', ...(hasGo ? ['go'] : [])] as (keyof typeof builders)[];
 
-/** The index of a solution on the page, a challenge that it passes, and flags that shorten the run. */
-const cases: [solution: number, challenge: string, flags: string][] = [
-  [0, '3c', '--time-limit 5 --quiet-time 3'],
-  [1, '4', '--time-limit 3 --quiet-time 3'],
-  [2, '5b', '--time-limit 3 --rate 200 --quiet-time 1'],
-  [3, '6c', '--time-limit 3 --rate 200'],
-  [0, '3a', '--time-limit 2 --quiet-time 1'],
-  [0, '3d', ''],
-  [2, '5a', '--time-limit 3 --quiet-time 1'],
-  [3, '6a', '--time-limit 3'],
-  [3, '6b', '--time-limit 3'],
+/** A solution in test/examples/glomers, a challenge that it passes, and flags that shorten the run. */
+const cases: [solution: string, challenge: string, flags: string][] = [
+  ['broadcast', '3c', '--time-limit 5 --quiet-time 3'],
+  ['counter', '4', '--time-limit 3 --quiet-time 3'],
+  ['kafka', '5b', '--time-limit 3 --rate 200 --quiet-time 1'],
+  ['transactions', '6c', '--time-limit 3 --rate 200'],
+  ['broadcast', '3a', '--time-limit 2 --quiet-time 1'],
+  ['broadcast', '3d', ''],
+  ['kafka', '5a', '--time-limit 3 --quiet-time 1'],
+  ['transactions', '6a', '--time-limit 3'],
+  ['transactions', '6b', '--time-limit 3'],
 ];
 
 describe.each(languages)('Gossip Glomers solutions in %s', (language) => {
-  it.each(some(cases, 4))('solution %i passes challenge %s (%s)', async (solution, id, flags) => {
-    const folder = join(lab.folder, `${language}-${id}`);
-    mkdirSync(folder);
-    const code = solutions[solution]?.find((block) => block.language === language)?.text;
-    const bin = builders[language](folder, code as string);
-    const args = ['challenge', id, '--bin', bin, ...flags.split(' ').filter(Boolean)];
-    const { status, stdout } = await lab.run(args, `${language}-${id}`);
-    expect(stdout).toMatch(/: passed/);
-    expect(status).toBe(0);
-  });
+  it.each(some(cases, 4))(
+    'the %s solution passes challenge %s (%s)',
+    async (solution, id, flags) => {
+      const folder = join(lab.folder, `${language}-${id}`);
+      mkdirSync(folder);
+      const file = join(root, `test/examples/glomers/${solution}.${EXTENSIONS[language]}`);
+      const bin = builders[language](folder, readFileSync(file, 'utf8'));
+      const args = ['challenge', id, '--bin', bin, ...flags.split(' ').filter(Boolean)];
+      const { status, stdout } = await lab.run(args, `${language}-${id}`);
+      expect(stdout).toMatch(/: passed/);
+      expect(status).toBe(0);
+    },
+  );
 });
 
 it("the tutorial's single-node Python handler passes challenge 3a", async () => {

@@ -24,7 +24,7 @@ const page = readFileSync(
 );
 const lab = createLab();
 
-/** Parses the table of messages. A row with an empty firstCell cell continues the previous workload. */
+/** Parses the table of messages. A row with an empty first cell continues the previous workload. */
 function parseMessageTable(): [name: string, request: string, reply: string][] {
   let name = '';
   return [...page.matchAll(/^\| (.*?) *\| `({.*?})` *\| `({.*?})` *\|$/gm)].map(
