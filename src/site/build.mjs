@@ -70,10 +70,10 @@ async function buildExampleReport() {
   mkdirSync(runDirectory, { recursive: true });
   // Link these directories so that the report's commands also work from the root of a clone.
   for (const name of ['bin', 'machines']) symlinkSync(join(root, name), join(runDirectory, name));
-  const lab = (...args) => promisify(execFile)('bin/lab', args, { cwd: runDirectory });
+  const maelstate = (...args) => promisify(execFile)('bin/maelstate', args, { cwd: runDirectory });
   const node = 'machines/simple-gossip/simple-gossip.ts';
   const testOptions = '--simulate --time-limit 20 --rate 100 --nemesis kill --seed 5';
-  const { code } = await lab(
+  const { code } = await maelstate(
     'test',
     '-w',
     'broadcast',
@@ -89,8 +89,8 @@ async function buildExampleReport() {
   // Omit paths that exist only on the build host.
   const { play: _, cwd: __, ...saved } = JSON.parse(readFileSync(file, 'utf8'));
   writeFileSync(file, JSON.stringify(saved));
-  await lab('report', 'store/latest');
-  await lab('play', 'store/latest', '-o', 'steps.html');
+  await maelstate('report', 'store/latest');
+  await maelstate('play', 'store/latest', '-o', 'steps.html');
 }
 
 /** Copies the example report and replay page to the site, and adds navigation links to them. */

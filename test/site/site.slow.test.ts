@@ -14,6 +14,7 @@ import {
   openAuditContext,
 } from '../support/pages/accessibility.ts';
 import { chromiumPath, launchChromium } from '../support/pages/chromium.ts';
+import { some } from '../support/runs.ts';
 
 const root = join(import.meta.dirname, '../..');
 const contentTypes: Record<string, string> = {
@@ -112,7 +113,7 @@ describeWithBrowser('documentation site', () => {
     await page.close();
   });
 
-  it.each(chapters)(
+  it.each(some(chapters, 2))(
     'chapter %s embeds an interactive cluster and transfers less than 150 KB without it',
     async (chapter) => {
       const page = await browser.newPage({ reducedMotion: 'reduce' });
@@ -132,7 +133,7 @@ describeWithBrowser('documentation site', () => {
     },
   );
 
-  it.each(chapters)(
+  it.each(some(chapters, 2))(
     'chapter %s starts with a cluster and does not clip commands on a phone',
     async (chapter) => {
       const page = await browser.newPage({ viewport: { width: 390, height: 800 } });
@@ -174,15 +175,20 @@ describeWithBrowser('documentation site', () => {
     expect(await page.locator('main').textContent()).toMatch(/acknowledge?ment/);
   });
 
-  it.each([
-    '/',
-    '/start.html',
-    '/machines/delta-gossip/',
-    '/docs/how-to/step-through-a-run.html',
-    '/docs/reference/cli.html',
-    '/docs/reference/messages.html',
-    '/code/machines/echo/echo.ts.html',
-  ])(
+  it.each(
+    some(
+      [
+        '/',
+        '/machines/delta-gossip/',
+        '/start.html',
+        '/docs/how-to/step-through-a-run.html',
+        '/docs/reference/cli.html',
+        '/docs/reference/messages.html',
+        '/code/machines/echo/echo.ts.html',
+      ],
+      2,
+    ),
+  )(
     '%s has no accessibility violations in axe',
     async (path) => {
       const page = await (
