@@ -1,0 +1,144 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from '@jest/globals';
+import { createMachine } from 'xstate';
+import { toKebabCase } from '../../src/node/runtime/options/option-variable.ts';
+import { defaultTunables } from '../../src/replication/raft/tunables.ts';
+import { actorsNode } from '../../src/service/actors/actors-node.ts';
+import actorStore from '../../src/service/actors/store/actors.ts';
+
+/**
+ * Text that identifies one line of a page, followed by every number in that line. A string names a
+ * constant in `src/`, as `NAME` or, if several files define it, as `file.ts:NAME`.
+ */
+type Row = [text: string, ...numbers: (string | number)[]];
+
+const root = join(import.meta.dirname, '../..');
+const MB = 1e6;
+
+interface OptionSchema {
+  preferredName?: string;
+  default?: unknown;
+  minimum?: number;
+  maximum?: number;
+}
+
+const actorService = actorsNode(createMachine({}), actorStore, 'test') as typeof actorStore;
+/** The schemas of the options that an actor service accepts, by flag. */
+const options = new Map(
+  Object.entries(actorService.options.properties as Record<string, OptionSchema>).map(
+    ([name, schema]) => [`--${toKebabCase(schema.preferredName ?? name)}`, schema],
+  ),
+);
+const getDefault = (flag: string) => Number(options.get(flag)?.default);
+const getMinimum = (flag: string) => Number(options.get(flag)?.minimum);
+const getMaximum = (flag: string) => Number(options.get(flag)?.maximum);
+
+const limits: Row[] = [
+  ['million small values', defaultTunables.maxStateLength],
+  ['The limit is `--max-state`', getDefault('--max-state') * MB, getMaximum('--max-state') * MB],
+  ['HTTP request body', 'MAX_BODY_BYTES'],
+  ['Request over NATS', MB], // The default of nats-server.
+  ['Nesting depth of a request', 'MAX_JSON_DEPTH'],
+  ['Pending requests per node', defaultTunables.maxWaiting],
+  ['Time to reply', 'requests.ts:MAX_WAIT_MS'],
+  ['Outstanding requests per client', 'MAX_REPLIES'],
+  ['Concurrent requests from one', 'service-client.ts:MAX_CONCURRENT_REQUESTS'],
+  ['Client sessions retained', 'MAX_SESSIONS_PER_GENERATION'],
+  ["Line on a node's stdin", 'MAX_LINE_BYTES'],
+  ['Idempotency keys retained', 'actors.ts:MAX_KEYS'],
+  ['Idempotency keys of a deleted', 'erasure.ts:INTERVAL_MS'],
+  ['New data written', 'MAX_CHANGE_LENGTH'],
+  ['Growth of an actor', 'MAX_GROWTH_WHEN_FULL'],
+  ["Nesting depth of an actor's", 'encoder.ts:MAX_DEPTH'],
+  ['values in an event', 'MAX_EVENT_GROWTH'],
+  ['data in a response', 'display.ts:MAX_GROWTH'],
+  ['Internal steps per event', 'MAX_STEPS'],
+  ['Actors per list page', 'list-actors.ts:limit', 'actor-requests.ts:maximum'],
+  ['Last-Event-ID', 'MAX_CHANGES', 'change-feed.ts:MAX_LENGTH'],
+  ['Event size', 'delivery.ts:MAX_BYTES'],
+  ['Chain of events', 'MAX_HOPS'],
+  ['Rejection reason', 'MAX_REASON_LENGTH'],
+  ['Undelivered events in', 'MAX_UNDELIVERED_IN_DETAILS'],
+  ['Payloads in an', 'MAX_PAYLOAD_LENGTH'],
+];
+
+const configuration: Row[] = [
+  ['| `--max-state`', getDefault('--max-state'), getMaximum('--max-state')],
+  ['| `--port`', 0],
+  ['| `--token`', 16],
+  ['listens on port', 'SERVICE_PORT'],
+  ['| `--election-timeout`', getDefault('--election-timeout'), getMinimum('--election-timeout')],
+  ['| `--leader-wait-timeout`', getDefault('--leader-wait-timeout')],
+  ['| `--kept-entries`', getDefault('--kept-entries'), defaultTunables.keptLength],
+  ['| `--retention`', getDefault('--retention')],
+  ['| `--history`', getDefault('--history'), getMinimum('--history')],
+  ['| `--history-size`', getDefault('--history-size'), getMaximum('--history-size')],
+  ['| `timeoutMs`', 'initialTimeoutMs', 'service-client.ts:MAX_TIMEOUT_MS'],
+  ['| `totalTimeoutMs`', 'service-client.ts:patienceMs'],
+];
+
+const sources = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
+  .filter((file) => file.endsWith('.ts'))
+  .map((file) => ({ path: `/${file}`, text: readFileSync(join(root, 'src', file), 'utf8') }));
+
+/** Reads a number or a product of numbers from the source, because most limits aren't exported. */
+function readConstant(reference: string): number {
+  const [name, file] = reference.split(':').toReversed();
+  const definition = new RegExp(`\\b${name}(?: =|:| \\?\\?) ([\\d_.]+(?: \\* [\\d_.]+)*)`, 'g');
+  const values = sources
+    .filter(({ path }) => file === undefined || path.endsWith(`/${file}`))
+    .flatMap(({ text }) => [...text.matchAll(definition)])
+    .map(([, product = '']) => product.replaceAll('_', '').split(' * '))
+    .map((factors) => factors.reduce((total, factor) => total * Number(factor), 1));
+  if (new Set(values).size === 1) return values[0] as number;
+  throw new Error(`Expected one value for ${reference} in src/, but found [${values.join(', ')}]`);
+}
+
+const UNITS: Record<string, number> = {
+  million: 1e6,
+  MB,
+  MiB: 2 ** 20,
+  seconds: 1000,
+  minutes: 60_000,
+  hours: 3_600_000,
+};
+
+/**
+ * Returns the numbers in a line, converted to bytes or milliseconds if they have a unit. Code, link
+ * targets, error codes, and HTTP statuses are skipped.
+ */
+function parseNumbers(line: string): number[] {
+  const prose = line.replaceAll(/`.*?`|\]\(.*?\)|(error|HTTP) \d+/gi, '');
+  return [...prose.matchAll(/(\d(?:[\d,.]*\d)?)(?![\d-])(?: (\w+))?/g)].map(
+    ([, digits = '', unit = '']) => Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1),
+  );
+}
+
+describe.each([
+  ['limits.md', limits],
+  ['configuration.md', configuration],
+])('%s', (page, rows) => {
+  const lines = readFileSync(join(root, 'docs/reference', page), 'utf8')
+    .split('\n')
+    .filter((line) => parseNumbers(line).length > 0);
+
+  it.each(rows.map(([text, ...numbers]) => ({ text, numbers })))(
+    'has the numbers from the source in the line with "$text"',
+    ({ text, numbers }) => {
+      const expected = numbers.map((value) =>
+        typeof value === 'string' ? readConstant(value) : value,
+      );
+      expect(lines.filter((line) => line.includes(text)).map(parseNumbers)).toEqual([expected]);
+    },
+  );
+
+  it('has a row in limits.test.ts for every line that contains a number', () => {
+    expect(lines.filter((line) => !rows.some(([text]) => line.includes(text)))).toEqual([]);
+  });
+});
+
+it('configuration.md lists every option of an actor service', () => {
+  const page = readFileSync(join(root, 'docs/reference/configuration.md'), 'utf8');
+  expect([...options.keys()].filter((flag) => !page.includes(`| \`${flag}\``))).toEqual([]);
+});
