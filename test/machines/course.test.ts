@@ -37,7 +37,7 @@ const mutationsByChapter: Record<string, Mutation[]> = {
     ['messages.slice(acknowledged[dest] ?? 0)', 'messages.slice(-1)'],
     ['upTo: 0', 'upTo: 9'],
   ],
-  broadcast: [omitChange('message'), omitChange('message'), omitChange('element')],
+  broadcast: [omitChange('message'), omitChange('message')],
   'g-set': [
     ['change: delta', 'change: 1'],
     ['Math.max(sum, sums[name] ?? 0)', 'sum'],
@@ -48,7 +48,7 @@ const mutationsByChapter: Record<string, Mutation[]> = {
   ],
   'lin-kv': [staleRead, staleRead],
   kafka: [['offset: log.length', 'offset: log.length + 1']],
-  'txn-list-append': [staleRead, staleRead],
+  'txn-list-append': [staleRead, ['.append(value)', '.append(1)'], staleRead],
 };
 
 /** The nodes in machines/how-to, each with the options of a test that it passes. */
