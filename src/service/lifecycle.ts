@@ -24,10 +24,10 @@ export const lifecycleMachine = setup({
     output: {} as { failure?: string },
   },
   actors: {
-    /** Connects to NATS, retrying until the server is reachable. */
+    /** Connects to NATS or PostgreSQL, retrying until the server is reachable. */
     connect: notProvided,
     /** Acquires the node's lock, so that no other process runs with the same node ID. */
-    claimPlace: notProvided,
+    acquireLock: notProvided,
     /** Drains client requests. */
     leave: notProvided,
     /**
@@ -39,8 +39,6 @@ export const lifecycleMachine = setup({
   actions: {
     /** Starts the node if it isn't running yet. */
     startNode: () => {},
-    /** Starts sending and receiving messages. */
-    openWire: () => {},
     announce: () => {},
     rememberStart: assign({ hasStarted: true }),
     remember: assign(({ event }) => {
@@ -70,14 +68,14 @@ export const lifecycleMachine = setup({
     },
     claiming: {
       invoke: {
-        src: 'claimPlace',
+        src: 'acquireLock',
         onDone: 'readingDisk',
         onError: { target: 'ending', actions: 'remember' },
       },
       on: { 'connection.lost': 'cutOff' },
     },
     readingDisk: {
-      entry: ['openWire', 'startNode'],
+      entry: 'startNode',
       always: { guard: 'hasStarted', target: 'serving' },
       on: { 'connection.lost': 'cutOff' },
     },

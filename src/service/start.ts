@@ -7,7 +7,8 @@ import type { EndpointId } from '../node/wire/message.ts';
 import { restoreBackup, type RestoreSource } from './backup.ts';
 import { checkNoDataInSubdirectory } from './data-directories.ts';
 import { startPostgresService } from './postgres/start-postgres.ts';
-import { type RunningService, startService } from './run-service.ts';
+import type { RunningService } from './run-service.ts';
+import { startService } from './start-node.ts';
 import type { HttpServerOptions } from '../transport/http/listen.ts';
 import type { ServiceStartOptions } from './start-options.ts';
 

@@ -7,7 +7,7 @@ import { defineProtocol, message } from 'maelstate';
 import { toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { NatsTransport } from '../../../src/transport/nats/nats-transport.ts';
 import { requestNodeLock, NodeLock } from '../../../src/transport/nats/node-lock.ts';
-import { startService } from '../../../src/service/run-service.ts';
+import { startService } from '../../../src/service/start-node.ts';
 import { describeOnNats, freePort, NatsServer } from '../../support/nats/nats-server.ts';
 
 /** A TCP proxy that can be cut to simulate a network partition. */

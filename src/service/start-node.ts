@@ -1,0 +1,165 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { NodeDefinition } from '../node/api/define-node.ts';
+import type { Log } from '../node/api/log.ts';
+import { RpcError } from '../node/api/rpc-error.ts';
+import type { ConfiguredNode } from '../node/runtime/options/command-line.ts';
+import { loadNodeExtensions } from '../node/runtime/options/run-command-line.ts';
+import { getNodeDirectory } from '../node/storage/files.ts';
+import { waitUntilUnlocked } from '../node/storage/lock.ts';
+import type { Body, Message } from '../node/wire/message.ts';
+import { UsageError } from '../node/wire/usage-error.ts';
+import { NatsTransport } from '../transport/nats/nats-transport.ts';
+import { NodeLock } from '../transport/nats/node-lock.ts';
+import { subscribeNode } from '../transport/nats/subscribe-node.ts';
+import { type Backup, hasStarted } from './backup.ts';
+import { checkInitialMembers } from './nats/check-bootstrap.ts';
+import { logClusterEvents } from './nats/log-cluster-events.ts';
+import { type NodeReport, serveNodeReports } from './nats/node-report.ts';
+import { serveBackups } from './nats/remote-backup.ts';
+import { createStoppedError, type RunningService, runService } from './run-service.ts';
+import { type ServedNode, serveNode } from './serve-node.ts';
+import type { ResolvedStartOptions } from './start-options.ts';
+
+/** Delay between attempts to connect to NATS. */
+const RETRY_MS = 500;
+
+/**
+ * Starts a node that runs its own machine, such as Raft, alone or in a cluster on NATS.
+ *
+ * @param program The program created from `definition`.
+ * @throws Error if the HTTP server can't listen on the port.
+ */
+export async function startService(
+  definition: NodeDefinition,
+  program: ConfiguredNode,
+  options: ResolvedStartOptions & { log: Log },
+): Promise<RunningService> {
+  const { status, backup, metrics, actors } = definition;
+  const { id: nodeId, nodes: nodeIds, nats, cluster, log } = options;
+  const { dataDir } = program;
+  const { createStore, ...extras } = await loadNodeExtensions(program, nats && cluster);
+  const specs = Object.entries(program.protocol.specs);
+  /** Types of one-way messages, which get no reply even if they have a `msg_id`. */
+  const oneWayTypes = new Set(specs.filter(([, spec]) => !('reply' in spec)).map(([type]) => type));
+  let node: ServedNode | undefined;
+  let wire: NatsTransport | undefined;
+  let nodeLock: NodeLock | undefined;
+
+  return runService(program, { ...options, actors }, (context) => {
+    const { send, hasStopped, report, requestMetrics, processMetrics } = context;
+    const deliver = (message: unknown, onReply?: (reply: Body) => void) => {
+      if (!node) throw new RpcError('temporarily-unavailable', 'This node is still starting');
+      if (hasStopped()) throw createStoppedError();
+      const { body } = (message ?? {}) as Partial<Message>;
+      if (body?.msg_id !== undefined && !oneWayTypes.has(body.type)) {
+        const { type } = body; // Capture only the type, so that the body can be garbage collected.
+        node.expectReply(message as Message, (reply, since) => {
+          requestMetrics.recordResponse(type, reply, since);
+          onReply?.(reply);
+          return onReply !== undefined;
+        });
+      }
+      node.receive(message);
+    };
+    const createBackup = (): Backup | undefined => {
+      const snapshot = node?.snapshot();
+      if (!backup || !snapshot || report().service?.leader !== nodeId) return undefined;
+      return { kind: program.name, snapshot: backup(snapshot as never) };
+    };
+    return {
+      deliver,
+      backup: createBackup,
+      getStatus() {
+        const snapshot = node?.snapshot();
+        const service = status && snapshot && status(snapshot as never);
+        return { lostMessages: wire?.lost ?? 0, ...(service && { service }) };
+      },
+      async getMetrics() {
+        const snapshot = node?.snapshot();
+        return (snapshot && (await metrics?.(snapshot as never))) ?? [];
+      },
+      async connect(signal) {
+        if (nats === undefined) return;
+        wire = await connectWithRetry(nats, cluster, nodeId, log, signal);
+        wire.onDisconnect = () => send({ type: 'connection.lost' });
+        wire.onReconnect = () => send({ type: 'connection.back' });
+        wire.onFatalError((failure) => send({ type: 'over', failure }));
+        nodeLock = new NodeLock(wire, nodeId, log);
+        nodeLock.onReplaced = (failure) => send({ type: 'over', failure });
+      },
+      async lock() {
+        if (!node && dataDir) await waitUntilUnlocked(getNodeDirectory(dataDir, nodeId));
+        const isNew = !node && !(dataDir && hasStarted(dataDir, nodeId));
+        if (wire && isNew) await checkInitialMembers(wire, program.name, nodeId, nodeIds);
+        // Other processes expect the lock holder to be subscribed, so this must be the last
+        // `await`.
+        await nodeLock?.acquire();
+      },
+      start() {
+        wire?.open();
+        if (node) return;
+        node = serveNode(program, {
+          ...extras,
+          ...(createStore && {
+            createStore: (storeLog) => processMetrics.instrumentStore(createStore(storeLog)),
+          }),
+          nodeId,
+          nodeIds,
+          log,
+          send: (message, msgId) => wire?.send(message, msgId),
+          onStart: () => send({ type: 'node.started' }),
+          onEnd: (failure) => send({ type: 'over', ...(failure && { failure }) }),
+        });
+        if (!wire) return;
+        // Must come first: clients treat a node that accepts requests but sends no report as
+        // version 0.1.
+        serveNodeReports(wire, report);
+        subscribeNode(wire, nodeId, (message) => deliver(message));
+        serveBackups(wire, nodeId, createBackup);
+      },
+      announce(address) {
+        if (program.stores && !createStore) {
+          log(
+            'Data is stored in memory only and will be lost when the process exits. To persist it, set --data-dir (or dataDir in serve()).',
+            'warning',
+          );
+        }
+        const formatReadyMessage = ({ service }: NodeReport) => {
+          const { members = nodeIds } = service ?? {};
+          const name = members.length > 1 ? `${nodeId} of ${members.join(', ')}` : nodeId;
+          const readiness = address === undefined ? 'is ready' : `is listening on ${address}`;
+          return `${actors ?? program.name}: ${name} ${readiness}`;
+        };
+        const getReport = () => (hasStopped() ? undefined : report());
+        void logClusterEvents(wire, getReport, log, formatReadyMessage);
+      },
+      async stop() {
+        await node?.stop();
+        await wire?.close();
+      },
+    };
+  });
+}
+
+/**
+ * Connects to NATS, retrying while the server is unavailable. After a power failure, nodes may
+ * start before the server does.
+ */
+async function connectWithRetry(
+  url: string,
+  cluster: string,
+  name: string,
+  log: Log,
+  signal: AbortSignal,
+): Promise<NatsTransport> {
+  for (let reason = ''; ;) {
+    try {
+      return await NatsTransport.connect(url, cluster, name, log);
+    } catch (error) {
+      if (!(error instanceof UsageError && error.isRetryable)) throw error;
+      if (error.message !== reason) log(`Waiting for the NATS server: ${error.message}`);
+      reason = error.message;
+      await delay(RETRY_MS, undefined, { signal });
+    }
+  }
+}
