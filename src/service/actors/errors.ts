@@ -12,11 +12,9 @@ import { ValueError } from './values/properties.ts';
 import { ROUTE_EVENT_TYPE } from '../../node/xstate/internals.ts';
 
 /** Creates the retryable error for a command that reached a node that doesn't own the actors. */
-export const createNotOwnerError = () =>
-  new RpcError(
-    'temporarily-unavailable',
-    'This node does not currently own the actors. Retry the request.',
-  );
+export const createNotOwnerError = (
+  reason = 'This node does not currently own the actors. Retry the request.',
+) => new RpcError('temporarily-unavailable', reason);
 
 /** Creates the error for an actor that was never created or was deleted. */
 export const createActorNotFoundError = (id: string) =>

@@ -2,11 +2,17 @@ import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promi
 import { getHeapStatistics } from 'node:v8';
 import type { Log } from '../../node/api/log.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
-import type { Body } from '../../node/wire/message.ts';
 import { estimateJsonLength } from '../../replication/raft/state/estimate-json-length.ts';
+import type { ActorStore } from '../actors/actor-reader.ts';
 import type { ActorStorage } from '../actors/actor-storage.ts';
-import type { AppliedStoreEntry } from '../actors/actor-ownership.ts';
-import type { HostedActorsState } from '../actors/host/host-environment.ts';
+import { parseHistoryLine } from '../actors/history/history-store.ts';
+import { measureChange } from '../actors/host/group-commit.ts';
+import type {
+  DeliveryUpdates,
+  HostedActorsState,
+  HostEnvironment,
+  PersistedChange,
+} from '../actors/host/host-environment.ts';
 import { DatabaseError } from './database.ts';
 import { diffState, type RowChanges, type StoredState, toRowKey } from './rows.ts';
 import { LEASE_MS, type Tables } from './tables.ts';
@@ -20,14 +26,12 @@ const MAX_BATCH_LENGTH = 4_000_000;
 /** The state may fill a third of the heap, because a backup or a reload needs a second copy. */
 const MAX_LENGTH_IN_HEAP = Math.floor(getHeapStatistics().heap_size_limit / 3);
 
-interface QueuedCommand {
-  command: Body;
-  resolve(reply: object): void;
-}
+type StoreCommand = { type: string; changes?: PersistedChange[] } & DeliveryUpdates;
 
-/** A command that was applied in memory and is waiting for its commit. */
-interface Step extends Pick<AppliedStoreEntry, 'command' | 'before' | 'state'> {
-  respond?(): void;
+interface QueuedCommand {
+  command: StoreCommand;
+  resolve(reply: object): void;
+  reject(error: unknown): void;
 }
 
 export const notOwnerError = () =>
@@ -37,7 +41,7 @@ export const notOwnerError = () =>
  * One period during which this process holds a machine's lease. The owner keeps the state in memory, applies commands
  * to it, and commits the changed rows before it responds. Commands that arrive during a commit form the next one.
  */
-export class Owner {
+export class Owner implements ActorStore {
   /** The database error that made `run` fail, if any. */
   databaseProblem: string | undefined;
   readonly maxLength: number;
@@ -94,9 +98,20 @@ export class Owner {
     }
   }
 
-  /** The committed state. */
-  get stored(): StoredState {
-    return this.#stored;
+  get state(): HostedActorsState {
+    return this.#stored.state;
+  }
+
+  get length(): number {
+    return this.#stored.length;
+  }
+
+  get version(): number {
+    return this.#storage.store.version;
+  }
+
+  get isFull(): boolean {
+    return this.#hasReportedFull;
   }
 
   get seq(): number {
@@ -111,12 +126,39 @@ export class Owner {
     return `The state has reached its limit of ${Number((this.maxLength / 1e6).toPrecision(3))} MB, so new actors are rejected. Delete actors, or raise ${option}.`;
   }
 
-  /** Resolves to the command's reply after the commit, or to an `RpcError`. */
-  submit(command: Body): Promise<object> {
-    if (this.#isStopped) return Promise.resolve(notOwnerError());
-    this.#wake();
-    return new Promise((resolve) => this.#queue.push({ command, resolve }));
+  now(): number {
+    return Math.floor(performance.now() + this.#clockOffset);
   }
+
+  async latest(): Promise<HostedActorsState> {
+    await this.commit('look');
+    return this.state;
+  }
+
+  async listAfter(after = '') {
+    return this.state.actors.entries().filter(([id]) => id > after);
+  }
+
+  async readHistory(id: string, limit: number) {
+    const lines = await this.#tables.readHistory(id, limit).catch((error: Error) => {
+      throw new RpcError('temporarily-unavailable', error.message);
+    });
+    return lines.flatMap(parseHistoryLine);
+  }
+
+  /** Resolves to the command's reply after the commit. */
+  commit(type: string, fields?: object): Promise<object> {
+    if (this.#isStopped) return Promise.reject(notOwnerError());
+    this.#wake();
+    const command = { type, ...fields };
+    return new Promise((resolve, reject) => this.#queue.push({ command, resolve, reject }));
+  }
+
+  readonly keep: HostEnvironment['keep'] = (change, record, updates) => {
+    if (change) measureChange(change, (id) => this.state.actors.get(id));
+    const [changes, untaken] = [change ? [change] : [], record ? [record] : []];
+    return this.commit('keep', { token: this.state.token, changes, untaken, ...updates });
+  };
 
   /** Makes `run` return after the current commit. */
   stop(): void {
@@ -127,36 +169,30 @@ export class Owner {
   /**
    * Commits commands until `stop` is called.
    *
-   * @param onApplied called once for the loaded state, and then for each committed command, in order
+   * @param onCommitted called for each committed command, in order
    * @throws RpcError if this process was fenced or could not commit. Its state may then be out of date.
    */
-  async run(onApplied: (applied: AppliedStoreEntry) => void): Promise<void> {
-    const { version, initial } = this.#storage.store;
-    const clock = () => Math.floor(performance.now() + this.#clockOffset);
-    const publish = (steps: Step[], now: number) => {
-      const isFull = this.#checkSize();
-      for (const { respond, ...step } of steps) {
-        onApplied({ ...step, now, isLeader: true, isFull, version, clock });
-        respond?.();
-      }
-    };
+  async run(onCommitted: (command: StoreCommand) => void): Promise<void> {
     let batch: QueuedCommand[] = [];
     try {
-      publish([{ before: initial as HostedActorsState, state: this.#stored.state }], clock());
       for (await this.#waitForWork(); !this.#isStopped; await this.#waitForWork()) {
         batch = this.#takeBatch();
-        const now = clock();
-        const steps = this.#apply(batch, now);
-        await this.#commit(steps, now);
-        publish(steps, now);
+        const now = this.now();
+        const { state, replies } = this.#apply(batch, now);
+        await this.#write(batch, state, now);
+        this.#checkSize();
+        for (const [index, { command, resolve }] of batch.entries()) {
+          onCommitted(command);
+          resolve(replies[index] as object);
+        }
       }
     } catch (error) {
       const reply = error instanceof RpcError ? error : new RpcError('crash', String(error));
-      for (const { resolve } of batch) resolve(reply);
+      for (const { reject } of batch) reject(reply);
       throw reply;
     } finally {
       this.#isStopped = true;
-      for (const { resolve } of this.#queue.splice(0)) resolve(notOwnerError());
+      for (const { reject } of this.#queue.splice(0)) reject(notOwnerError());
     }
   }
 
@@ -183,33 +219,28 @@ export class Owner {
     return this.#queue.splice(0, end === -1 ? Infinity : end + 1);
   }
 
-  #apply(batch: QueuedCommand[], now: number): Step[] {
+  #apply(batch: QueuedCommand[], now: number): { state: HostedActorsState; replies: object[] } {
     const { store } = this.#storage;
     const moment = { now, version: store.version };
-    let { state } = this.#stored;
-    const steps = batch.map(({ command, resolve }): Step => {
-      const before = state;
-      const outcome = store.apply(before, command, moment);
+    let { state } = this;
+    const replies = batch.map(({ command }) => {
+      const outcome = store.apply(state, command as never, moment);
       if (outcome.problem !== undefined) this.#log(outcome.problem, 'error');
       state = outcome.state as HostedActorsState;
-      return { command, before, state, respond: () => resolve(outcome.reply) };
+      return outcome.reply;
     });
-    if (store.dueAt(state) <= now) {
-      const next = store.ring(state, moment).state as HostedActorsState;
-      steps.push({ command: { type: 'alarm' }, before: state, state: next });
-    }
-    return steps;
+    if (store.dueAt(state) <= now) state = store.ring(state, moment).state as HostedActorsState;
+    return { state, replies };
   }
 
-  async #commit(steps: Step[], clock: number): Promise<void> {
-    const state = steps.at(-1)?.state ?? this.#stored.state;
+  async #write(batch: QueuedCommand[], state: HostedActorsState, clock: number): Promise<void> {
     const { changes, next } = diffState(this.#storage, this.#stored, state);
-    this.#addHistory(steps, changes);
+    this.#addHistory(batch, changes);
     const { header, ...rows } = changes;
     const seq = this.#seq;
     if (header === undefined && Object.values(rows).every(({ length }) => length === 0)) {
       // A read must also confirm ownership. Otherwise, a paused owner would return stale data.
-      if (steps.length === 0 || this.#msUntilRenewal <= 0 || !(await this.#isCurrent())) {
+      if (batch.length === 0 || this.#msUntilRenewal <= 0 || !(await this.#isCurrent())) {
         await this.#retry(false, () => this.#tables.renewLease(seq));
       }
     } else {
@@ -260,13 +291,13 @@ export class Owner {
     throw new RpcError(mayHaveCommitted ? 'timeout' : 'temporarily-unavailable', problem);
   }
 
-  #addHistory(steps: Step[], changes: RowChanges): void {
+  #addHistory(batch: QueuedCommand[], changes: RowChanges): void {
     const { history, encodeHistoryEntry } = this.#storage;
     const byActor = new Map<string, RowChanges['history']>();
-    for (const { command, before, state } of steps) {
-      for (const change of (state !== before && command?.changes) || []) {
+    for (const { command } of batch) {
+      for (const change of command.changes ?? []) {
         const id = toRowKey(change.id);
-        const actor = change.text ? state.actors.get(change.id) : change.actor;
+        const { actor } = change;
         if (!actor) {
           byActor.delete(id);
           changes.deletedHistories.push(id);
@@ -295,10 +326,10 @@ export class Owner {
       .finally(() => (this.#isTrimming = false));
   }
 
-  /** Returns whether the state is full, and logs when it becomes full. */
-  #checkSize(): boolean {
+  /** Logs when the state becomes full. */
+  #checkSize(): void {
     const message = this.fullMessage;
     if (message !== undefined && !this.#hasReportedFull) this.#log(message, 'error');
-    return (this.#hasReportedFull = message !== undefined);
+    this.#hasReportedFull = message !== undefined;
   }
 }

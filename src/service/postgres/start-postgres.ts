@@ -132,7 +132,7 @@ function checkOptions(
     );
   }
   const program = run as ConfiguredNode & ActorProgram;
-  if (!program.actorStorage) {
+  if (!program.actorStorage?.createHandler) {
     throw new UsageError(
       `"${actors}" was built by an older release. Rebuild it to use ${postgres}.`,
     );

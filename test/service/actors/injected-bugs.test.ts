@@ -8,7 +8,6 @@ import { type FailingTest, shrink } from '../../../src/harness/fuzzer/shrink.ts'
 import { runSimulation } from '../../../src/harness/runner/simulate.ts';
 import { completeOptions, resolveFaultSchedule } from '../../../src/harness/runner/test-options.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
-import { ActorRequestHandler } from '../../../src/service/actors/actor-request-handler.ts';
 import { actorsNode } from '../../../src/service/actors/actors-node.ts';
 import shop from '../../support/actors/shop.ts';
 import { hasStrictFailure } from '../../support/is-wrong.ts';
@@ -19,11 +18,13 @@ const correctProgram = parseNodeArguments(
   [],
 );
 
+const startSidecar = correctProgram.startSidecar as NonNullable<NodeProgram['startSidecar']>;
+
 /** Creates a node program whose request handler sees a modified copy of the replicated state. */
 const withModifiedState = (modify: (state: any) => object): NodeProgram => ({
   ...correctProgram,
   startSidecar: (node) => {
-    const handler = new ActorRequestHandler('order', shop, node);
+    const handler = startSidecar(node);
     const hear = handler.hear.bind(handler);
     handler.hear = (event: any) =>
       hear({ ...event, state: { ...event.state, ...modify(event.state) } });
@@ -34,8 +35,7 @@ const withModifiedState = (modify: (state: any) => object): NodeProgram => ({
 /** Creates a node program whose requests to the actor store go through a wrapper. */
 const withStoreWrapper = (wrap: (node: SidecarNode) => SidecarNode['askMachine']): NodeProgram => ({
   ...correctProgram,
-  startSidecar: (node) =>
-    new ActorRequestHandler('order', shop, { ...node, askMachine: wrap(node) }),
+  startSidecar: (node) => startSidecar({ ...node, askMachine: wrap(node) }),
 });
 
 /**

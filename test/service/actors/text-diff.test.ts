@@ -8,7 +8,7 @@ import {
   isDiffApplicable,
   applyTextDiff,
 } from '../../../src/service/actors/store/apply-text-diff.ts';
-import { diffText } from '../../../src/service/actors/text-diff.ts';
+import { diffText } from '../../../src/service/actors/raft/text-diff.ts';
 import fc from '../../support/fast-check.ts';
 
 /** Fragments that combine into strings with many repeated substrings. */

@@ -126,10 +126,10 @@ describeOnPostgres('the PostgreSQL back end', () => {
     const running = owner.run(() => {});
     cleanups.push(() => (owner.stop(), running));
     const keep = async (fields: object) =>
-      expect(await owner.submit({ type: 'keep', token: 0, changes: [], ...fields })).toEqual({});
+      expect(await owner.commit('keep', { token: 0, changes: [], ...fields })).toEqual({});
     const expectStoredState = async () => {
       const { state } = await tables.readState(storage);
-      for (const [name, value] of Object.entries(owner.stored.state)) {
+      for (const [name, value] of Object.entries(owner.state)) {
         // Comparing text avoids a diff of 50,000 entries.
         const isEqual = JSON.stringify(Reflect.get(state, name)) === JSON.stringify(value);
         expect({ name, isEqual }).toEqual({ name, isEqual: true });
@@ -149,7 +149,7 @@ describeOnPostgres('the PostgreSQL back end', () => {
       await keep({ untaken });
       if (batch === 6 || batch === 11) await expectStoredState();
     }
-    const { keys, earlierKeys } = owner.stored.state;
+    const { keys, earlierKeys } = owner.state;
     expect([keys.size, earlierKeys.size]).toEqual([10_000, 50_000]);
   }, 120_000);
 
@@ -158,14 +158,12 @@ describeOnPostgres('the PostgreSQL back end', () => {
     const key = JSON.stringify(['a', 'retained']);
     await keep({ changes: [{ id: 'a', actor: { version: 1 }, key, asked: 'digest' }] });
     await keep({ changes: [{ id: 'a' }] });
-    await eventually(async () =>
-      expect(owner.stored.state.erasure?.keys).toEqual({ [key]: 'digest' }),
-    );
+    await eventually(async () => expect(owner.state.erasure?.keys).toEqual({ [key]: 'digest' }));
     await expectStoredState();
     expect(JSON.stringify(await server.query(`TABLE ${schema}.machines`))).not.toContain(
       'retained',
     );
-    await owner.submit({ type: 'forget' });
+    await owner.commit('forget');
     expect(await server.query(`TABLE ${schema}.entries`)).toEqual([]);
   });
 

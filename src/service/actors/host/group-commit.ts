@@ -33,10 +33,7 @@ export function createGroupCommit(
     | undefined;
   let length = 0;
   return (change, receipt, { arrivals = [], settled = [] } = {}): Promise<void> => {
-    const changeLength = change ? measureChange(change) : 0;
-    if (change && changeLength > MAX_CHANGE_LENGTH) {
-      checkGrowth(change, changeLength, getStoredActor(change.id));
-    }
+    const changeLength = change ? measureChange(change, getStoredActor) : 0;
     const added =
       changeLength +
       (receipt ? estimateJsonLength(receipt) : 0) +
@@ -65,20 +62,24 @@ export function createGroupCommit(
 const sumLengths = (items: readonly object[]) =>
   items.reduce((total: number, item) => total + estimateJsonLength(item), 0);
 
-const measureChange = (change: PersistedChange) =>
-  change.sent
-    ? estimateJsonLength({ ...change, sent: [] }) + sumLengths(change.sent)
+/**
+ * Returns the approximate length of a change, in characters.
+ *
+ * @throws RangeError if the change adds more than `MAX_CHANGE_LENGTH`. Only new data counts, so
+ *   that an actor that is already large can still process events.
+ */
+export function measureChange(
+  change: PersistedChange,
+  getStoredActor: (id: string) => PersistedActor | undefined,
+): number {
+  const { id, actor, sent } = change;
+  const length = sent
+    ? estimateJsonLength({ ...change, sent: [] }) + sumLengths(sent)
     : estimateJsonLength(change);
-
-/** Counts only new data, so that an actor that is already large can still process events. */
-function checkGrowth(
-  { actor }: PersistedChange,
-  length: number,
-  stored: PersistedActor | undefined,
-): void {
-  const existing = Math.min(actor?.text.length ?? 0, stored?.text.length ?? 0);
+  if (length <= MAX_CHANGE_LENGTH) return length;
+  const existing = Math.min(actor?.text.length ?? 0, getStoredActor(id)?.text.length ?? 0);
   const growth = length - existing - (actor?.before ? estimateJsonLength(actor.before) : 0);
-  if (growth <= MAX_CHANGE_LENGTH) return;
+  if (growth <= MAX_CHANGE_LENGTH) return length;
   throw new RangeError(
     `The transition would write about ${growth} characters of new state and events, which exceeds the limit of ${MAX_CHANGE_LENGTH}. Spread the work over several transitions.`,
   );

@@ -146,7 +146,7 @@ function buildDropUpdates(
 /** The access to the actor store that `resend` and `drop` need. */
 interface Store {
   latest(): Promise<HostedActorsState>;
-  ask(type: 'keep', parts: object): Promise<unknown>;
+  commit(type: 'keep', parts: object): Promise<unknown>;
 }
 
 /** How long `resend` works before it responds, in milliseconds. Clients give up after 5 seconds. */
@@ -172,7 +172,7 @@ export async function resendOrDrop(
     request.type === 'drop' ? buildDropUpdates(state, request) : buildResendUpdates(state, request);
   const writeAll = async () => {
     for (const settled of splitIntoBatches(updates, Infinity, MAX_BATCH_LENGTH)) {
-      await store.ask('keep', { token: state.token, changes: [], settled });
+      await store.commit('keep', { token: state.token, changes: [], settled });
     }
     return { events: updates.length };
   };

@@ -4,7 +4,7 @@ import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
 import { createMachine } from 'xstate';
 import { formatRejectedDeliveries } from '../../../../src/cli/commands/service/actor-status.ts';
-import { ActorOwnership } from '../../../../src/service/actors/actor-ownership.ts';
+import { RaftBackend } from '../../../../src/service/actors/raft/raft-backend.ts';
 import type { ActorDetails } from '../../../../src/service/actors/queries/follow-actor.ts';
 import type { HostedActorsState } from '../../../../src/service/actors/host/host-environment.ts';
 import { resendOrDrop } from '../../../../src/service/actors/messaging/undelivered.ts';
@@ -17,7 +17,7 @@ afterEach(() => void jest.restoreAllMocks().useRealTimers());
 
 /** Returns a function that lists the sizes of the writes to the actor store since this call. */
 function recordWrites(): () => number[] {
-  const { mock } = jest.spyOn(ActorOwnership.prototype, 'ask');
+  const { mock } = jest.spyOn(RaftBackend.prototype, 'commit');
   return () =>
     mock.calls
       .filter(([type]) => type === 'keep')
@@ -54,7 +54,7 @@ test('a slow resend responds after 3 seconds, continues, and logs a later failur
   let writes = 0;
   const store = {
     latest: async () => ({ sent, token: 1 }) as unknown as HostedActorsState,
-    ask: async () => {
+    commit: async () => {
       await new Promise((resolve) => setTimeout(resolve, 2000));
       if (++writes === 3) throw new Error('leader changed');
     },

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { createMachine, fromCallback, fromPromise } from 'xstate';
 import { listActors } from '../../../../src/service/actors/queries/list-actors.ts';
-import { SortedIds } from '../../../../src/service/actors/queries/sorted-ids.ts';
+import { SortedIds } from '../../../../src/service/actors/raft/sorted-ids.ts';
 import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 
@@ -46,7 +46,7 @@ test('SortedIds stays sorted while actors are created and deleted', async () => 
   const set = (id: string, actor?: PersistedActor) => {
     if (actor) actors.set(id, actor);
     else actors.delete(id);
-    sortedIds.hear(id, actor);
+    sortedIds.update(id, actor);
   };
   const listed = async (after?: string) =>
     Array.from(await sortedIds.after(after, () => ({ actors }) as never), ([id]) => id);

@@ -1,6 +1,6 @@
 import type { HostedActorsState } from '../host/host-environment.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
-import { forEachChunked } from './for-each-chunked.ts';
+import { forEachChunked } from '../queries/for-each-chunked.ts';
 
 /** Number of IDs sorted without yielding to the event loop. */
 const RUN_LENGTH = 2000;
@@ -16,7 +16,7 @@ export class SortedIds {
   #lastUpdate: Promise<unknown> = Promise.resolve();
 
   /** Records the creation or deletion of an actor. */
-  hear(id: string, actor: PersistedActor | undefined): void {
+  update(id: string, actor: PersistedActor | undefined): void {
     // There is no index yet, or the actor isn't new.
     if (!this.#ids || (actor && actor.beganAt !== actor.changedAt)) return;
     if (actor) this.#addedIds.add(id);

@@ -1,4 +1,4 @@
-import type { TextChange } from './store/apply-text-diff.ts';
+import type { TextChange } from '../store/apply-text-diff.ts';
 
 /*
  * A greedy diff for serialized snapshots. It skips matching text, and after a mismatch it searches

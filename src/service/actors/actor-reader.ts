@@ -1,0 +1,198 @@
+import type { AnyStateMachine, StateValue } from 'xstate';
+import type { Log } from '../../node/api/log.ts';
+import { RpcError } from '../../node/api/rpc-error.ts';
+import type { Body } from '../../node/wire/message.ts';
+import type { ActorRequestBody } from './actor-requests.ts';
+import { assertStateExists, createActorNotFoundError } from './errors.ts';
+import { describeHistory } from './history/describe-history.ts';
+import type { HistoryLimits } from './history/history-shard.ts';
+import type { HistoryRecord } from './history/history-store.ts';
+import { historyToTest } from './history/to-test.ts';
+import type { HostedActorsState, PersistedChange } from './host/host-environment.ts';
+import type { MachineModule } from './machine-module.ts';
+import type { OutboxDispatcher } from './messaging/outbox-dispatcher.ts';
+import { listTrafficCounts } from './messaging/traffic.ts';
+import { listUndeliveredOfSender, resendOrDrop } from './messaging/undelivered.ts';
+import { needsEagerMigration } from './migration/migrate.ts';
+import { isCurrentMachineVersion, serializeMachineVersion } from './migration/versions.ts';
+import { toActorDetails } from './queries/actor-view.ts';
+import { ChangeFeed } from './queries/change-feed.ts';
+import { countActors } from './queries/count-actors.ts';
+import { listActors } from './queries/list-actors.ts';
+import { deserializeActorState, type PersistedActor } from './system/persisted-actor.ts';
+import { withDisplayLimit } from './values/display.ts';
+
+/** Maximum number of undelivered events included in the details of their sender. */
+const MAX_UNDELIVERED_IN_DETAILS = 100;
+
+/** A back end's copy of the committed data on this node. */
+export interface ActorStore {
+  /** It can lag behind, and it is `undefined` until the node has applied a command. */
+  readonly state: HostedActorsState | undefined;
+  /** Whether the state has reached its size limit. */
+  readonly isFull: boolean;
+  /** The highest version of the actor store that every node supports. */
+  readonly version: number;
+  /** Returns cluster time, which doesn't depend on this node's clock being correct. */
+  now(): number;
+  /** Performs a linearizable read and returns a state that includes every acknowledged write. */
+  latest(): Promise<HostedActorsState>;
+  /** Commits a command of the actor store. */
+  commit(type: 'keep' | 'forget', fields?: object): Promise<unknown>;
+  /** Returns the actors whose IDs sort after `id`, in order. */
+  listAfter(id: string | undefined): Promise<Iterable<[string, PersistedActor]>>;
+  /** Returns an actor's latest history records, oldest first. */
+  readHistory(id: string, limit: number): Promise<HistoryRecord[]>;
+}
+
+export interface ReaderSettings {
+  /** The machine name used in URLs and actor references. */
+  name: string;
+  machine: AnyStateMachine;
+  /** The named exports of the machine module. */
+  module: MachineModule;
+  history: HistoryLimits;
+}
+
+/** What a read needs from the owner, which can be another node. */
+interface OwnerAccess {
+  execute(command: Body): Promise<object>;
+  /** Returns `undefined` unless this node is the owner. */
+  getDispatcher(): OutboxDispatcher | undefined;
+}
+
+/** Serves the requests that need the store but not the actor host: reads, watches, and maintenance. */
+export class ActorReader {
+  readonly #settings: ReaderSettings;
+  readonly #store: ActorStore;
+  readonly #owner: OwnerAccess;
+  readonly #log: Log;
+  readonly #changeFeed: ChangeFeed;
+  /** The `resend` and `drop` requests in progress. */
+  readonly #slowRequests = new Map<string, Promise<object>>();
+
+  constructor(settings: ReaderSettings, store: ActorStore, owner: OwnerAccess, log: Log) {
+    this.#settings = settings;
+    this.#store = store;
+    this.#owner = owner;
+    this.#log = log;
+    this.#changeFeed = new ChangeFeed(settings.machine, (id) => store.state?.actors.get(id));
+  }
+
+  /** Reports committed changes to watchers. */
+  publish(changes: readonly PersistedChange[]): void {
+    for (const { id, actor, emitted } of changes) this.#changeFeed.add(id, actor, emitted);
+  }
+
+  /** Makes current and future long polls return at once. */
+  stop(): void {
+    this.#changeFeed.stop();
+  }
+
+  async handle(source: string, request: ActorRequestBody): Promise<object> {
+    const { machine } = this.#settings;
+    const store = this.#store;
+    switch (request.type) {
+      case 'list':
+        await store.latest();
+        return listActors(machine, await store.listAfter(request.after), request, store.now());
+      case 'count': {
+        const state = await store.latest();
+        const { activeStates: _, ...counts } = await countActors(
+          machine,
+          state.actors.entries(),
+          store.now(),
+        );
+        const traffic = listTrafficCounts(state);
+        return { ...counts, ...(traffic.length > 0 && { traffic }) };
+      }
+      case 'resend':
+      case 'drop':
+        return this.#runOnce(
+          [source, request.msg_id, request.type, request.id, request.delivery],
+          () => resendOrDrop(request, store, this.#log),
+        );
+      case 'erase':
+        await store.commit('forget');
+        return {};
+      case 'get':
+        return this.#get(request.id);
+      case 'history':
+        return this.#readHistory(request);
+      case 'latest':
+        await this.#catchUpIfMissing(request.since.map(([id]) => id));
+        return this.#changeFeed.latest(request.since);
+      case 'watch':
+        if (request.state !== undefined) assertStateExists(machine, request.state as StateValue);
+        if (request.since === undefined) await store.latest();
+        else await this.#catchUpIfMissing([request.id]);
+        return this.#changeFeed.after(request.id, request.since);
+      default:
+        throw new RpcError('not-supported', `"${request.type}" is not a request for actors`);
+    }
+  }
+
+  /** A client retries a slow request under the same message ID. The retry shares the result. */
+  #runOnce(identity: unknown[], run: () => Promise<object>): Promise<object> {
+    const key = JSON.stringify(identity);
+    const result =
+      this.#slowRequests.get(key) ?? run().finally(() => this.#slowRequests.delete(key));
+    this.#slowRequests.set(key, result);
+    return result;
+  }
+
+  async #get(id: string): Promise<object> {
+    const actor = (await this.#store.latest()).actors.get(id);
+    if (!actor) throw createActorNotFoundError(id);
+    // If the actor can't fire its timers or migrate, return its stored state.
+    if (this.#needsWake(actor)) await this.#owner.execute({ type: 'wake', id }).catch(() => {});
+    const state = this.#store.state as HostedActorsState;
+    const dispatcher = this.#owner.getDispatcher();
+    const undelivered = listUndeliveredOfSender(state, id, MAX_UNDELIVERED_IN_DETAILS, dispatcher);
+    return {
+      ...toActorDetails(this.#settings.machine, state.actors.get(id) ?? actor),
+      ...(undelivered.length > 0 && { undelivered }),
+    };
+  }
+
+  async #readHistory({ id, as, since }: ActorRequestBody & { type: 'history' }): Promise<object> {
+    const { name, machine, history } = this.#settings;
+    if (!(await this.#store.latest()).actors.get(id)) throw createActorNotFoundError(id);
+    // The oldest record only supplies the state before the others.
+    const records = history.events > 0 ? await this.#store.readHistory(id, history.events + 1) : [];
+    return withDisplayLimit(() =>
+      as === 'test'
+        ? { test: historyToTest(machine, name, id, records) }
+        : describeHistory(machine, records, history.events, since),
+    );
+  }
+
+  /**
+   * Performs a linearizable read if any of these actors is missing locally, because this node may
+   * lag behind the leader.
+   */
+  async #catchUpIfMissing(ids: string[]): Promise<void> {
+    if (ids.some((id) => !this.#store.state?.actors.get(id))) await this.#store.latest();
+  }
+
+  /**
+   * Returns whether an actor has an overdue timer or a pending migration, which is common right
+   * after startup.
+   */
+  #needsWake(actor: PersistedActor): boolean {
+    const { name, machine, module } = this.#settings;
+    const now = this.#store.now();
+    const { dueAt = Infinity, status, text } = actor;
+    const charts = this.#store.state?.charts;
+    const isCurrentVersion =
+      !charts || isCurrentMachineVersion(charts, serializeMachineVersion(machine, module));
+    if (
+      isCurrentVersion &&
+      actor.waits === undefined &&
+      needsEagerMigration(actor, { name, machine, module, charts })
+    )
+      return true;
+    if (status !== 'active' || dueAt > now) return false;
+    return deserializeActorState(machine, text).timers.some(({ at }) => at <= now);
+  }
+}

@@ -1,0 +1,101 @@
+import type { Body } from '../../node/wire/message.ts';
+import type { ActorStore, ReaderSettings } from './actor-reader.ts';
+import type { OwnerRequest } from './actor-requests.ts';
+import { ActorHost } from './host/actor-host.ts';
+import type {
+  HostedActorsState,
+  HostEnvironment,
+  PersistedChange,
+} from './host/host-environment.ts';
+import type { ServiceAddress } from './messaging/addresses.ts';
+import { decodeSentEvent } from './messaging/delivery.ts';
+import { OutboxDispatcher } from './messaging/outbox-dispatcher.ts';
+import type { ServiceRegistry } from './messaging/service-registry.ts';
+import { listUndelivered } from './messaging/undelivered.ts';
+import type { OutboxUpdate } from './store/deliveries.ts';
+
+/** Settings that come from the machine module and the command line. */
+export interface ServiceSettings
+  extends ReaderSettings, Pick<HostEnvironment, 'endedKeptMs' | 'callMetrics'> {
+  /** Locates the services that run other machines. */
+  registry: ServiceRegistry;
+  /** The services in other processes. */
+  addresses: ReadonlyMap<string, ServiceAddress>;
+}
+
+interface SessionEnvironment extends Pick<HostEnvironment, 'keep' | 'log' | 'folder'> {
+  store: ActorStore;
+  token: number;
+  sendToService(machine: string, body: Body): Promise<object>;
+}
+
+/** The actor host and the outbox dispatcher, which run only while this node is the owner. */
+export class OwnerSession {
+  /** The fencing token that this session writes with. */
+  readonly token: number;
+  readonly host: ActorHost;
+  readonly dispatcher: OutboxDispatcher;
+  readonly #environment: SessionEnvironment;
+
+  constructor(settings: ServiceSettings, environment: SessionEnvironment) {
+    const { store, token, keep, log, folder, sendToService } = environment;
+    this.token = token;
+    this.#environment = environment;
+    this.host = new ActorHost({
+      ...settings,
+      folder,
+      state: () => store.state as HostedActorsState,
+      isFull: () => store.isFull,
+      version: () => store.version,
+      keep,
+      clock: { setTimeout, clearTimeout },
+      now: () => store.now(),
+      log,
+    });
+    this.dispatcher = new OutboxDispatcher({
+      machine: settings.name,
+      ask: sendToService,
+      settle: async (id, delivery, problem) => {
+        if (problem === undefined) {
+          await keep(undefined, undefined, { settled: [{ id, key: delivery.key }] });
+          return true;
+        }
+        log(
+          `${id}: Event "${decodeSentEvent(delivery).type}" was not delivered: ${problem}`,
+          'warning',
+        );
+        const result = await this.host.serve({ type: 'refused', id, delivery, problem });
+        return (result as { isOver: boolean }).isOver;
+      },
+      log,
+    });
+    for (const [id, deliveries] of store.state?.sent ?? []) {
+      for (const delivery of deliveries) this.dispatcher.add(id, delivery);
+    }
+  }
+
+  serve(request: OwnerRequest): Promise<object> {
+    if (request.type !== 'undelivered') return this.host.serve(request);
+    const { limit = 100 } = request;
+    return this.#environment.store.latest().then((state) => ({
+      events: listUndelivered(state, request, limit, this.dispatcher),
+    }));
+  }
+
+  /** Updates the dispatcher's queues after a commit. */
+  updateOutbox(changes: readonly PersistedChange[], settled?: readonly OutboxUpdate[]): void {
+    const { store, log } = this.#environment;
+    for (const { id, sent = [] } of changes) {
+      for (const delivery of sent) {
+        this.dispatcher.add(id, delivery);
+        if (delivery.problem !== undefined) log(delivery.problem, 'error');
+      }
+    }
+    if (settled && store.state) this.dispatcher.applySettled(settled, store.state.sent);
+  }
+
+  stop(): void {
+    this.host.stop();
+    this.dispatcher.stop();
+  }
+}

@@ -1,0 +1,235 @@
+import type { MessageEvent } from '../../../node/api/events.ts';
+import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
+import { isRpcError } from '../../../node/api/rpc-error.ts';
+import type { Sidecar, SidecarNode } from '../../../node/api/sidecar.ts';
+import type { ActorStore } from '../actor-reader.ts';
+import { type ActorRequestHandler, waitBeforeRetry } from '../actor-request-handler.ts';
+import { actorProtocol } from '../actor-requests.ts';
+import type { ActorStorage } from '../actor-storage.ts';
+import type { ActorHistoryStore } from '../history/history-store.ts';
+import { eraseQuarantinedLogs, QUARANTINED_LOG_RETENTION_MS } from '../host/erase-logs.ts';
+import { type BatchWriter, createGroupCommit } from '../host/group-commit.ts';
+import type {
+  DeliveryUpdates,
+  HostedActorsState,
+  PersistedChange,
+} from '../host/host-environment.ts';
+import { isCurrentMachineVersion } from '../migration/versions.ts';
+import type { PersistedActor } from '../system/persisted-actor.ts';
+import { SortedIds } from './sorted-ids.ts';
+import { diffText } from './text-diff.ts';
+
+/**
+ * Request types of the actor store. They are internal: only the local node sends them, never a
+ * client.
+ */
+export const STORE_REQUEST_TYPES = ['claim', 'keep', 'run', 'look', 'forget'] as const;
+
+/**
+ * Delay between attempts to register the machine version while older nodes in the cluster don't
+ * support that.
+ */
+const REGISTER_RETRY_MS = 1000;
+
+/** An applied Raft log entry. See `AppliedEvent` in `maelstate/raft`. */
+interface AppliedStoreEntry {
+  /** Absent if the state was installed from a Raft snapshot. */
+  command?: { type: string; changes?: PersistedChange[] } & DeliveryUpdates;
+  before: HostedActorsState;
+  state: HostedActorsState;
+  /** Cluster time when the entry was written, in milliseconds since the Unix epoch. */
+  now: number;
+  isLeader: boolean;
+  isFull: boolean;
+  version: number;
+  clock(): number;
+}
+
+/**
+ * Stores actors in the Raft log. It runs as a sidecar of the node that replicates the actor store.
+ *
+ * The Raft leader becomes the owner by committing a `claim` command, which returns a new fencing
+ * token. It runs the actors until another node claims them. The store rejects writes with an older
+ * token, so a deposed owner can't commit anything.
+ */
+export class RaftBackend implements Sidecar, ActorStore {
+  /** The replicated state, as of the last log entry that this node applied. */
+  state: HostedActorsState | undefined;
+  readonly #node: SidecarNode;
+  readonly #machineVersion: ActorStorage['machineVersion'];
+  readonly #history: ActorHistoryStore | undefined;
+  readonly #handler: ActorRequestHandler;
+  readonly #sortedIds = new SortedIds();
+  #applied: AppliedStoreEntry | undefined;
+  #isClaiming = false;
+  #hasStopped = false;
+
+  constructor(node: SidecarNode, storage: ActorStorage, history: ActorHistoryStore | undefined) {
+    const { log, folder, now, isNode, ask } = node;
+    this.#node = node;
+    this.#machineVersion = storage.machineVersion;
+    this.#history = history;
+    this.#handler = storage.createHandler({ log, folder, now, isPeer: isNode, forward: ask });
+    this.#handler.setStore(this);
+  }
+
+  get isFull(): boolean {
+    return this.#applied?.isFull ?? false;
+  }
+
+  get version(): number {
+    return this.#applied?.version ?? 0;
+  }
+
+  now(): number {
+    return this.#applied ? this.#applied.clock() : this.#node.now();
+  }
+
+  async latest(): Promise<HostedActorsState> {
+    const { state } = await this.commit('look');
+    return (this.state ??= state); // `this.state` is unset if no entry was applied since startup.
+  }
+
+  async commit(type: (typeof STORE_REQUEST_TYPES)[number], fields?: object): Promise<any> {
+    return unwrapReply(await this.#node.askMachine({ type, ...fields }));
+  }
+
+  listAfter(id: string | undefined) {
+    return this.#sortedIds.after(id, () => this.state as HostedActorsState);
+  }
+
+  async readHistory(id: string) {
+    return (await this.#history?.of(id)) ?? [];
+  }
+
+  receive({ type, src, body }: MessageEvent): boolean {
+    if (!Object.hasOwn(actorProtocol.specs, type)) return false;
+    void this.#handler.handle(src, body).then((response) => {
+      response.in_reply_to = body.msg_id as number;
+      this.#node.say({ type: 'send', dest: src, body: response });
+    });
+    return true;
+  }
+
+  /** Processes an applied log entry, and acquires or releases ownership as needed. */
+  hear(event: { type: 'applied' }): void {
+    const applied = event as unknown as AppliedStoreEntry;
+    const { command, before, state, now } = applied;
+    const { node, token } = state;
+    const handler = this.#handler;
+    this.#applied = applied;
+    this.state = state;
+    if (state !== before && command) {
+      const changes = (command.changes ?? []).map((change) =>
+        change.text ? { ...change, actor: state.actors.get(change.id) as PersistedActor } : change,
+      );
+      handler.publish(changes, command);
+      for (const change of changes) {
+        this.#sortedIds.update(change.id, change.actor);
+        this.#history?.add(now, change);
+      }
+    } else if (state !== before) this.#sortedIds.clear(); // A snapshot replaced the entire state.
+    handler.setOwner(node === '' || node === this.#node.nodeId ? undefined : { node, token });
+    if (handler.session?.token !== token) handler.stopActors();
+    if (!handler.session) void this.#acquireOwnership();
+    if ((before.erasure?.doneAt ?? 0) !== (state.erasure?.doneAt ?? 0)) {
+      void this.#erase(command?.type === 'forget' ? 0 : QUARANTINED_LOG_RETENTION_MS);
+    }
+  }
+
+  leave(): Promise<void> {
+    return this.#handler.drain();
+  }
+
+  stop(): void {
+    this.#hasStopped = true;
+    this.#handler.stop();
+    this.#history?.stop();
+  }
+
+  /**
+   * Erases deleted actors from the history, and removes quarantined log files that are at least
+   * `minLogAgeMs` old. Raft erases deleted actors from the active log.
+   */
+  async #erase(minLogAgeMs: number): Promise<void> {
+    await this.#history?.pruneDeletedActors((id) => this.state?.actors.get(id) !== undefined);
+    await eraseQuarantinedLogs(this.#node, minLogAgeMs);
+  }
+
+  /**
+   * Claims ownership and starts the actors if this node is the leader. Retries until it succeeds or
+   * loses leadership.
+   */
+  async #acquireOwnership(): Promise<void> {
+    if (this.#isClaiming) return;
+    this.#isClaiming = true;
+    while (this.#applied?.isLeader && !this.#handler.session && !this.#hasStopped) {
+      try {
+        const { token } = await this.commit('claim', { node: this.#node.nodeId });
+        await this.#registerMachineVersion(token);
+        if (this.state?.token === token) this.#startActors(token);
+      } catch (error) {
+        if (!isRpcError(error)) throw error;
+        await waitBeforeRetry();
+      }
+    }
+    this.#isClaiming = false;
+  }
+
+  /**
+   * Records this node's machine version in the replicated state before any actor runs on that
+   * version.
+   */
+  async #registerMachineVersion(token: number): Promise<void> {
+    const charts = this.state?.charts;
+    if (charts && isCurrentMachineVersion(charts, this.#machineVersion)) return;
+    try {
+      await this.commit('run', { token, ...this.#machineVersion });
+    } catch (error) {
+      if (charts || !isRpcError(error)) throw error;
+      // Some nodes run a release that can't store machine versions. Run the actors anyway, and
+      // retry until those nodes are upgraded.
+      setTimeout(
+        () => this.#handler.session?.token === token && void this.#registerMachineVersion(token),
+        REGISTER_RETRY_MS,
+      );
+    }
+  }
+
+  #startActors(token: number): void {
+    const write: BatchWriter = async (changes, metadata) => {
+      const fields = Object.entries(metadata).filter(([, list]) => list.length > 0);
+      try {
+        const encoded =
+          this.version < 4 ? changes : changes.map((change) => this.#encodeAsDiff(change));
+        await this.commit('keep', { token, changes: encoded, ...Object.fromEntries(fields) });
+      } catch (error) {
+        // The outcome of the write is unknown, so discard the host and start a new one from the
+        // replicated state.
+        if (this.#handler.session?.token === token) this.#handler.stopActors();
+        void this.#acquireOwnership();
+        throw error;
+      }
+    };
+    const keep = createGroupCommit(write, (id) => this.state?.actors.get(id));
+    this.#handler.startActors(this, token, keep);
+  }
+
+  /**
+   * Replaces a change's serialized snapshot with a diff against the stored one, if the diff is much
+   * smaller. The stored snapshot is a safe base because each change to an actor waits for the
+   * previous change to commit.
+   */
+  #encodeAsDiff(change: PersistedChange): PersistedChange {
+    const { id, actor } = change;
+    const stored = actor && this.state?.actors.get(id);
+    const changes = stored && diffText(stored.text, actor.text);
+    if (!changes) return change;
+    const { text: _, ...actorFields } = actor;
+    return {
+      ...change,
+      actor: actorFields as PersistedActor,
+      text: { of: stored.version, changes },
+    };
+  }
+}
