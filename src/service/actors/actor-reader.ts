@@ -18,7 +18,7 @@ import { isCurrentMachineVersion, serializeMachineVersion } from './migration/ve
 import { toActorDetails } from './queries/actor-view.ts';
 import { ChangeFeed } from './queries/change-feed.ts';
 import { countActors } from './queries/count-actors.ts';
-import { listActors } from './queries/list-actors.ts';
+import { listActors, listAfter } from './queries/list-actors.ts';
 import { deserializeActorState, type PersistedActor } from './system/persisted-actor.ts';
 import { withDisplayLimit } from './values/display.ts';
 
@@ -39,8 +39,6 @@ export interface ActorStore {
   latest(): Promise<HostedActorsState>;
   /** Commits a command of the actor store. */
   commit(type: 'keep' | 'forget', fields?: object): Promise<unknown>;
-  /** Returns the actors whose IDs sort after `id`, in order. */
-  listAfter(id: string | undefined): Promise<Iterable<[string, PersistedActor]>>;
   /** Returns an actor's latest history records, oldest first. */
   readHistory(id: string, limit: number): Promise<HistoryRecord[]>;
 }
@@ -94,8 +92,12 @@ export class ActorReader {
     const store = this.#store;
     switch (request.type) {
       case 'list':
-        await store.latest();
-        return listActors(machine, await store.listAfter(request.after), request, store.now());
+        return listActors(
+          machine,
+          listAfter((await store.latest()).actors, request.after),
+          request,
+          store.now(),
+        );
       case 'count': {
         const state = await store.latest();
         const { activeStates: _, ...counts } = await countActors(

@@ -135,10 +135,6 @@ export class Owner implements ActorStore {
     return this.state;
   }
 
-  async listAfter(after = '') {
-    return this.state.actors.entries().filter(([id]) => id > after);
-  }
-
   async readHistory(id: string, limit: number) {
     const lines = await this.#tables.readHistory(id, limit).catch((error: Error) => {
       throw new RpcError('temporarily-unavailable', error.message);

@@ -1,4 +1,5 @@
 import { type AnyStateMachine, matchesState } from 'xstate';
+import type { VersionedMap } from '../../../replication/collections/versioned-map.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { assertStateExists } from '../errors.ts';
 import { getActorStatus } from '../system/states.ts';
@@ -23,6 +24,13 @@ const EXCERPT_LENGTH = 100;
  * 1 MB.
  */
 const MAX_LENGTH = 500_000;
+
+/** Yields the actors whose IDs sort after `after`, in order. */
+export function* listAfter<Actor>(actors: VersionedMap<string, Actor>, after = '') {
+  for (const part of actors.parts()) {
+    if ((part.at(-1)?.[0] ?? '') > after) yield* part.filter(([id]) => id > after);
+  }
+}
 
 /**
  * Returns one page of actors. Failed actors include their error, and stuck actors include their

@@ -16,7 +16,6 @@ import type {
 } from '../host/host-environment.ts';
 import { isCurrentMachineVersion } from '../migration/versions.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
-import { SortedIds } from './sorted-ids.ts';
 import { diffText } from './text-diff.ts';
 
 /**
@@ -59,7 +58,6 @@ export class RaftBackend implements Sidecar, ActorStore {
   readonly #machineVersion: ActorStorage['machineVersion'];
   readonly #history: ActorHistoryStore | undefined;
   readonly #handler: ActorRequestHandler;
-  readonly #sortedIds = new SortedIds();
   #applied: AppliedStoreEntry | undefined;
   #isClaiming = false;
   #hasStopped = false;
@@ -94,10 +92,6 @@ export class RaftBackend implements Sidecar, ActorStore {
     return unwrapReply(await this.#node.askMachine({ type, ...fields }));
   }
 
-  listAfter(id: string | undefined) {
-    return this.#sortedIds.after(id, () => this.state as HostedActorsState);
-  }
-
   async readHistory(id: string) {
     return (await this.#history?.of(id)) ?? [];
   }
@@ -124,11 +118,8 @@ export class RaftBackend implements Sidecar, ActorStore {
         change.text ? { ...change, actor: state.actors.get(change.id) as PersistedActor } : change,
       );
       handler.publish(changes, command);
-      for (const change of changes) {
-        this.#sortedIds.update(change.id, change.actor);
-        this.#history?.add(now, change);
-      }
-    } else if (state !== before) this.#sortedIds.clear(); // A snapshot replaced the entire state.
+      for (const change of changes) this.#history?.add(now, change);
+    }
     handler.setOwner(node === '' || node === this.#node.nodeId ? undefined : { node, token });
     if (handler.session?.token !== token) handler.stopActors();
     if (!handler.session) void this.#acquireOwnership();

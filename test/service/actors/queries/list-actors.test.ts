@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { createMachine, fromCallback, fromPromise } from 'xstate';
-import { listActors } from '../../../../src/service/actors/queries/list-actors.ts';
-import { SortedIds } from '../../../../src/service/actors/raft/sorted-ids.ts';
+import { listActors, listAfter } from '../../../../src/service/actors/queries/list-actors.ts';
+import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 
@@ -12,13 +12,11 @@ test('listActors pages return every actor once in ID order, regardless of creati
   const actors = ids.map((id, index): [string, PersistedActor] => {
     return [id, { version: 1, status: 'active', value: index % 2 ? 'on' : 'off', text: '{}' }];
   });
-  const actorsById = new Map(actors);
-  const sortedIds = new SortedIds();
   for (const state of [undefined, 'on']) {
     const listed: string[] = [];
     for (let after: string | undefined = ''; after !== undefined;) {
       const query = { after, limit: 7, ...(state !== undefined && { state }) };
-      const rest = await sortedIds.after(after, () => ({ actors: actorsById }) as never);
+      const rest = listAfter(VersionedMap.of(actors), after);
       const page = (await listActors(machine, rest, query, 0)) as {
         actors: { id: string }[];
         next?: string;
@@ -29,36 +27,6 @@ test('listActors pages return every actor once in ID order, regardless of creati
     }
     const expected = actors.filter(([, { value }]) => state === undefined || value === state);
     expect(listed).toEqual(expected.map(([id]) => id).toSorted());
-  }
-});
-
-test('SortedIds stays sorted while actors are created and deleted', async () => {
-  const actors = new Map<string, PersistedActor>();
-  const sortedIds = new SortedIds();
-  const persisted: PersistedActor = {
-    version: 1,
-    status: 'active',
-    value: 'on',
-    text: '{}',
-    beganAt: 1,
-    changedAt: 1,
-  };
-  const set = (id: string, actor?: PersistedActor) => {
-    if (actor) actors.set(id, actor);
-    else actors.delete(id);
-    sortedIds.update(id, actor);
-  };
-  const listed = async (after?: string) =>
-    Array.from(await sortedIds.after(after, () => ({ actors }) as never), ([id]) => id);
-  let random = 1;
-  for (let round = 0; round < 20; round++) {
-    for (let times = 0; times < 700; times++) {
-      random = (random * 48271) % 2147483647;
-      set(String(random % 5000), random % 3 === 0 ? undefined : persisted);
-    }
-    const expected = [...actors.keys()].toSorted();
-    expect(await listed()).toEqual(expected);
-    expect(await listed('3')).toEqual(expected.filter((id) => id > '3'));
   }
 });
 
