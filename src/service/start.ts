@@ -81,7 +81,7 @@ export function validateHttpOptions(
   if (port === undefined && (host ?? origins[0]) !== undefined) {
     return `${formatOption('host')} and ${formatOption('origins')} require ${formatOption('port')}`;
   }
-  if (token !== undefined && !/^[\w.~+/-]{16,}=*$/.test(token)) {
+  if (token !== undefined && !/^[\w.~+/-]{16,}=*$/.test(token.trimEnd())) {
     return `${formatOption('token')} must be at least 16 characters long and contain only letters, digits, and -._~+/. Generate one with "openssl rand -hex 16".`;
   }
   if (host !== undefined && !isLoopback(host) && token === undefined) {

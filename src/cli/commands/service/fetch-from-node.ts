@@ -22,7 +22,7 @@ export interface ServiceLocation {
  * Credentials in the address take precedence over the environment variable.
  */
 export function addressWithToken(address = `http://127.0.0.1:${SERVICE_PORT}`): string {
-  const token = process.env['MAELSTATE_TOKEN'];
+  const token = process.env['MAELSTATE_TOKEN']?.trimEnd();
   const url = new URL(address);
   if (!token || url.username !== '' || url.password !== '') return address;
   url.password = encodeURIComponent(token);
