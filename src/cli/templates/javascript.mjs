@@ -17,7 +17,7 @@ function reply({ src, body: { msg_id: id } }, body) {
 }
 
 /** Sends a request to a node or service. Resolves to the reply body, or `undefined` on timeout. */
-function ask(dest, body, ms = 1000) {
+function rpc(dest, body, ms = 1000) {
   const msgId = ++lastMsgId;
   send(dest, { ...body, msg_id: msgId });
   return new Promise((resolve) => {
@@ -43,7 +43,7 @@ async function handle(message) {
     case 'echo':
       reply(message, { type: 'echo_ok', echo: body.echo });
       break;
-    // Add handlers here. To call a service: await ask('seq-kv', { type: 'read', key: 'x' })
+    // Add handlers here. To call a service: await rpc('seq-kv', { type: 'read', key: 'x' })
     default:
       log(`unhandled message: ${JSON.stringify(body)}`);
   }

@@ -19,7 +19,7 @@ def reply(request, body):
         send(request["src"], {**body, "in_reply_to": request["body"]["msg_id"]})
 
 
-async def ask(dest, body, seconds=1):
+async def rpc(dest, body, seconds=1):
     """Sends a request to a node or service. Returns the reply body, or None on timeout."""
     global last_msg_id
     last_msg_id += 1
@@ -32,7 +32,7 @@ async def ask(dest, body, seconds=1):
 tasks = set()
 
 
-def begin(work):
+def spawn(work):
     """Runs a coroutine in the background. `tasks` keeps it from being garbage collected."""
     task = asyncio.create_task(work)
     tasks.add(task)
@@ -65,7 +65,7 @@ async def main():
             node_ids = body["node_ids"]
             reply(message, {"type": "init_ok"})
         else:
-            begin(handle(message))
+            spawn(handle(message))
 
 
 asyncio.run(main())

@@ -26,15 +26,15 @@ type Node struct {
 	id  string
 	ids []any
 
-	wire    sync.Mutex // guards the fields below; send, reply, and ask lock it
+	netMu   sync.Mutex // guards the fields below; send, reply, and rpc lock it
 	out     *json.Encoder
 	lastID  float64
 	pending map[any]chan Body // channels for pending requests, by msg_id
 }
 
 func (n *Node) send(dest string, body Body) {
-	n.wire.Lock()
-	defer n.wire.Unlock()
+	n.netMu.Lock()
+	defer n.netMu.Unlock()
 	if err := n.out.Encode(Message{Src: n.id, Dest: dest, Body: body}); err != nil {
 		log.Fatal(err)
 	}
@@ -48,14 +48,14 @@ func (n *Node) reply(request Message, body Body) {
 	}
 }
 
-// ask sends a request to a node or service and returns the reply, or nil after one second.
-func (n *Node) ask(dest string, body Body) Body {
+// rpc sends a request to a node or service and returns the reply, or nil after one second.
+func (n *Node) rpc(dest string, body Body) Body {
 	waiter := make(chan Body, 1)
-	n.wire.Lock()
+	n.netMu.Lock()
 	n.lastID++
 	body["msg_id"] = n.lastID
 	n.pending[n.lastID] = waiter
-	n.wire.Unlock()
+	n.netMu.Unlock()
 	n.send(dest, body)
 	select {
 	case got := <-waiter:
@@ -85,10 +85,10 @@ func main() {
 		} else if err != nil {
 			log.Fatal(err)
 		}
-		node.wire.Lock()
+		node.netMu.Lock()
 		waiter := node.pending[message.Body["in_reply_to"]]
 		delete(node.pending, message.Body["in_reply_to"])
-		node.wire.Unlock()
+		node.netMu.Unlock()
 		if waiter != nil {
 			waiter <- message.Body
 		} else if message.Body["type"] == "init" {

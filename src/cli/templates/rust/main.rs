@@ -12,9 +12,9 @@ struct State {
     ids: Vec<Value>,
 }
 
-/// Messaging state. `send` and `ask` lock it internally.
+/// Messaging state. `send` and `rpc` lock it internally.
 #[derive(Default)]
-struct Wire {
+struct Transport {
     id: String,
     last_msg_id: u64,
     /// Channels for pending requests, by msg_id.
@@ -24,12 +24,12 @@ struct Wire {
 #[derive(Default)]
 struct Node {
     state: Mutex<State>,
-    wire: Mutex<Wire>,
+    transport: Mutex<Transport>,
 }
 
 impl Node {
     fn send(&self, dest: &Value, body: Value) {
-        let id = self.wire.lock().unwrap().id.clone();
+        let id = self.transport.lock().unwrap().id.clone();
         println!("{}", json!({ "src": id, "dest": dest, "body": body }));
     }
 
@@ -43,14 +43,14 @@ impl Node {
 
     /// Sends a request to a node or service. Returns the reply, or `None` after one second.
     #[allow(dead_code)]
-    fn ask(&self, dest: &str, mut body: Value) -> Option<Value> {
+    fn rpc(&self, dest: &str, mut body: Value) -> Option<Value> {
         let (sender, waiter) = channel();
         {
-            let mut wire = self.wire.lock().unwrap();
-            wire.last_msg_id += 1;
-            body["msg_id"] = json!(wire.last_msg_id);
-            let msg_id = wire.last_msg_id;
-            wire.pending.insert(msg_id, sender);
+            let mut transport = self.transport.lock().unwrap();
+            transport.last_msg_id += 1;
+            body["msg_id"] = json!(transport.last_msg_id);
+            let msg_id = transport.last_msg_id;
+            transport.pending.insert(msg_id, sender);
         }
         self.send(&json!(dest), body);
         waiter.recv_timeout(Duration::from_secs(1)).ok()
@@ -61,7 +61,7 @@ impl Node {
         match body["type"].as_str() {
             Some("init") => {
                 let id = body["node_id"].as_str().unwrap_or_default();
-                self.wire.lock().unwrap().id = id.to_string();
+                self.transport.lock().unwrap().id = id.to_string();
                 let mut state = self.state.lock().unwrap();
                 state.ids = body["node_ids"].as_array().cloned().unwrap_or_default();
                 eprintln!("{id} of {} nodes", state.ids.len()); // stdout is reserved for messages
@@ -78,8 +78,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let node = Arc::new(Node::default());
     for line in stdin().lock().lines() {
         let message: Value = serde_json::from_str(&line?)?;
-        let number = message["body"]["in_reply_to"].as_u64();
-        let waiter = number.and_then(|id| node.wire.lock().unwrap().pending.remove(&id));
+        let msg_id = message["body"]["in_reply_to"].as_u64();
+        let waiter = msg_id.and_then(|id| node.transport.lock().unwrap().pending.remove(&id));
         match waiter {
             Some(sender) => sender.send(message["body"].clone()).unwrap_or_default(), // ignore late replies
             None => {
