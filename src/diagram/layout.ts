@@ -72,13 +72,19 @@ const layoutOptions = {
 };
 
 /**
- * Creates an ELK instance. In Bun and Deno, ELK overwrites the global `onmessage` handler, which
- * prevents Bun from exiting, so this function restores the handler.
+ * Creates an ELK instance, and works around its guesses about the environment:
+ *
+ * - It looks up `Math` in the `window` that exists when the first instance is created. A user's
+ *   module may have defined a stand-in.
+ * - In Bun and Deno, it overwrites the global `onmessage` handler, which prevents Bun from exiting.
  */
-function createEngine() {
+export function createEngine() {
   const globals = globalThis as { onmessage?: unknown };
   const { onmessage } = globals;
+  const window = Object.getOwnPropertyDescriptor(globalThis, 'window');
+  if (window) Reflect.defineProperty(globalThis, 'window', { value: globalThis });
   const engine = new Elk();
+  if (window) Reflect.defineProperty(globalThis, 'window', window);
   if (globals.onmessage !== onmessage) Object.assign(globals, { onmessage });
   return engine;
 }

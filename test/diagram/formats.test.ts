@@ -127,9 +127,22 @@ describe('machine JSON export', () => {
     ).toBe(true);
   });
 
-  it('omits a context that is not serializable', () => {
-    const counting = createMachine({ id: 'counting', context: () => ({ count: 1n }) });
-    expect(JSON.parse(formatMachineJson(counting))).toEqual({ id: 'counting' });
+  it('writes values that JSON lacks as strings or arrays, wherever they are', () => {
+    const shared = [1];
+    const context: Record<string, unknown> = {
+      count: 1n,
+      ids: new Set([2n]),
+      a: shared,
+      b: shared,
+    };
+    context.self = context;
+    const expected = { count: '1n', ids: ['2n'], a: [1], b: [1], self: '[Circular]' };
+    const machine = createMachine({ id: 'm', context, meta: { limit: 3n } });
+    expect(JSON.parse(formatMachineJson(machine))).toEqual({
+      id: 'm',
+      context: expected,
+      meta: { limit: '3n' },
+    });
   });
 });
 
@@ -141,7 +154,7 @@ const BRIEF_LEADER = `stateDiagram-v2
   }
 `;
 
-describe('lab diagram', () => {
+describe('maelstate diagram', () => {
   const { run } = createCommandLine();
   const bin = (name: string) => join(import.meta.dirname, '../../bin', name);
 
@@ -193,7 +206,7 @@ describe('lab diagram', () => {
       ];
       writeFileSync(file, source.join('\n'));
       const { status, stdout, stderr } = spawnSync(
-        bin('lab'),
+        bin('maelstate'),
         ['diagram', file, '--format', 'mermaid'],
         { encoding: 'utf8' },
       );
@@ -208,7 +221,7 @@ describe('lab diagram', () => {
       "import { createMachine } from 'xstate'; export default createMachine({ id: 'busy' });";
     writeFileSync(file, `${machine}\nsetInterval(() => {}, 1000);`);
     const runDiagram = (...extraArgs: string[]) =>
-      spawnSync(bin('lab'), ['diagram', file, '--format', 'json', ...extraArgs], {
+      spawnSync(bin('maelstate'), ['diagram', file, '--format', 'json', ...extraArgs], {
         encoding: 'utf8',
         timeout: 20_000,
       });

@@ -1,16 +1,17 @@
 import type { AnyStateMachine } from 'xstate';
 import { seeded } from '../../node/api/random.ts';
 import { describeConfig } from '../../node/statechart/describe-config.ts';
+import { stringifyForDisplay } from '../display-json.ts';
 
 /** Serializes a machine's configuration as JSON, with implementations replaced by their names. */
 export function formatMachineJson(machine: AnyStateMachine): string {
   const { id, context: _context, ...chart } = describeConfig(machine);
-  return `${JSON.stringify({ id, context: getInitialContext(machine), ...chart }, null, 2)}\n`;
+  return `${stringifyForDisplay({ id, context: getInitialContext(machine), ...chart }, 2)}\n`;
 }
 
 /**
  * Returns the initial context without the fields that the runtime provides. Returns `undefined` if
- * the context function requires other input or its result can't be serialized.
+ * the context function requires other input.
  */
 function getInitialContext({ config: { context } }: AnyStateMachine): unknown {
   if (typeof context !== 'function') return context;
@@ -18,7 +19,7 @@ function getInitialContext({ config: { context } }: AnyStateMachine): unknown {
   try {
     const initialContext = context({ input } as never);
     const ownEntries = Object.entries(initialContext).filter(([name]) => !(name in input));
-    return JSON.parse(JSON.stringify(Object.fromEntries(ownEntries)));
+    return Object.fromEntries(ownEntries);
   } catch {
     return undefined;
   }
