@@ -10,6 +10,8 @@ export interface PlayerBundleInput {
   name: string;
   /** Absolute path of the node module, or `undefined` if the node is an executable. */
   module: string | undefined;
+  /** The node's options that differ from their defaults. */
+  options: Record<string, unknown> | undefined;
   /** A built-in workload name, or the absolute path of a workload module. */
   workload: string | { file: string };
   /**

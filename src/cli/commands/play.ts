@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
+import type { AnyStateMachine } from 'xstate';
 import { bundlePlayer, type PlayerBundleInput } from '../../bundler/rolldown/bundle-player.ts';
 import { loadNode } from '../../bundler/load-node.ts';
 import { readChart } from '../../node/statechart/chart.ts';
@@ -28,7 +29,7 @@ import type { Workload } from '../../harness/workloads/workload.ts';
 import { waitForInterruption } from '../terminal/interruption.ts';
 import { formatExampleCommand } from '../test-runner/player-page.ts';
 
-/** The options of `lab play`. */
+/** The options of `maelstate play`. */
 export interface PlayFlags {
   /** `workload` and `bin` default to those of the saved run. */
   workload?: string;
@@ -37,6 +38,8 @@ export interface PlayFlags {
   output?: string;
   /** A script to load when the page opens. */
   script?: string;
+  /** The node's own arguments. If there are none, those of the saved run apply. */
+  args?: string[];
 }
 
 type Scenario = PlayerBundleInput['scenarios'][number];
@@ -58,6 +61,7 @@ export async function runPlayCommand(folder: string | undefined, flags: PlayFlag
   if (workload === undefined || bin === undefined) {
     throw new UsageError('Specify either -w and --bin, or the directory of a simulated run');
   }
+  const args = flags.args?.length ? flags.args : (run?.node.args ?? []);
   await loadWorkload(workload);
   const resolvedWorkload = findWorkload(workload);
   const module = findSourceModule(bin);
@@ -66,13 +70,15 @@ export async function runPlayCommand(folder: string | undefined, flags: PlayFlag
       `Cannot use -o with ${bin}: a saved page can run only node modules, not executables`,
     );
   }
+  const program = module ? parseNodeArguments(await loadNode(module), args) : undefined;
   const workloadModule = findWorkloadModule(workload);
   const initialScenarios: Scenario[] = script === undefined ? [] : [readScenario(script)];
   if (run) initialScenarios.push({ name: 'counterexample', choices: await reproduceAsSteps(run) });
   const player = await bundlePlayer({
     name: basename(bin),
     module,
-    charts: module === undefined ? undefined : await layOutCharts(module),
+    options: program?.changedOptions,
+    charts: program && (await layOutCharts(program.machine)),
     workload: workloadModule ? { file: workloadModule.source } : workload,
     scenarios: [...initialScenarios, ...loadScenarios(module ?? bin, script)],
   });
@@ -84,7 +90,7 @@ export async function runPlayCommand(folder: string | undefined, flags: PlayFlag
     allowsEval: true,
     allowsConnect: !module,
   });
-  if (!module) return playProcesses(bin, resolvedWorkload, page);
+  if (!module) return playProcesses(bin, args, resolvedWorkload, page);
   const path = output ?? join(mkdtempSync(join(tmpdir(), 'play-')), `${basename(bin)}.html`);
   writeText(path, page);
   process.stdout.write(`${path}\n`);
@@ -114,10 +120,9 @@ async function reproduceAsSteps({ options, node }: StartedRun): Promise<readonly
  * Lays out the node's machine and its child machines ahead of time, because the layout engine is
  * too large to embed.
  */
-async function layOutCharts(module: string): Promise<Record<string, PageChart>> {
+async function layOutCharts(root: AnyStateMachine): Promise<Record<string, PageChart>> {
   const { layOutForPages } = await import('../../diagram/page-chart.ts');
-  const machines = collectMachines(parseNodeArguments(await loadNode(module), []).machine);
-  const charts = [...machines].map(async ([id, machine]) => [
+  const charts = [...collectMachines(root)].map(async ([id, machine]) => [
     id,
     await layOutForPages(readChart(machine)),
   ]);
@@ -162,8 +167,13 @@ function readScenario(file: string): Scenario {
  *
  * @throws UsageError if the node cannot be executed
  */
-async function playProcesses(bin: string, workload: Workload, page: string): Promise<void> {
-  const launch = await resolveLaunchCommand(bin, []);
+async function playProcesses(
+  bin: string,
+  args: string[],
+  workload: Workload,
+  page: string,
+): Promise<void> {
+  const launch = await resolveLaunchCommand(bin, args);
   checkBinary(launch.bin);
   const subject = { createNode: createProcessNodeFactory(new ProcessHost(launch)), workload };
   const player: PlayBackend = {

@@ -45,12 +45,12 @@ export async function buildPlayerPage(
 ): Promise<string> {
   const savedRun = run === undefined ? undefined : readRunFile(run);
   const node = savedRun
-    ? ['-w', savedRun.options.workload, '--bin', savedRun.node.bin]
+    ? ['-w', savedRun.options.workload, '--bin', savedRun.node.bin, '--', ...savedRun.node.args]
     : ['-w', nodes.get(name) as string, '--bin', getExamplePath(name)];
   const folder = await mkdtemp(join(tmpdir(), 'play-'));
   const file = join(folder, 'page.html');
   const playArgs = savedRun && isReplayableFailure(savedRun) ? [run as string] : node;
-  const args = [process.argv[1] as string, 'play', ...playArgs, '-o', file];
+  const args = [process.argv[1] as string, 'play', '-o', file, ...playArgs];
   try {
     await promisify(execFile)(process.execPath, args);
     return await readFile(file, 'utf8');

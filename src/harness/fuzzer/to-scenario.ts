@@ -3,7 +3,9 @@ import type { EndpointId, Message } from '../../node/wire/message.ts';
 import { NANOSECONDS_PER_MS } from '../cluster/time/clock.ts';
 import { createMachineTarget } from '../stepper/machine-target.ts';
 import { formatMessageStep, findMatchingMessage } from '../player/next-step.ts';
-import { findInvariantViolations, getScenarioEnding } from '../player/ending.ts';
+import { runWithPromises } from '../player/check-scenario.ts';
+import { collectInvariantViolations, completeScenario } from '../player/ending.ts';
+import type { Turns } from '../stepper/turns.ts';
 import type { MessageVerb } from '../stepper/step.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
 import { formatOperationText } from '../stepper/operation-text.ts';
@@ -48,19 +50,25 @@ export async function convertFailureToScenario(
   const start = `start ${options.nodeCount} ${options.topology}`;
   const { events, outcome } = await recordEvents(options, program);
   const filterApplicable = (choices: readonly string[]) =>
-    getApplicableSteps(subject, [start, ...choices]);
-  const getFailuresAfter = (steps: readonly string[]) => {
-    const choices = filterApplicable(steps);
+    runWithPromises(getApplicableSteps(subject, [start, ...choices]));
+  const getFailuresAfter = async (steps: readonly string[]) => {
+    const choices = await filterApplicable(steps);
     const findings = outcome.failure
-      ? findInvariantViolations(subject, choices)
-      : getScenarioEnding(subject, choices).findings;
+      ? await runWithPromises(collectInvariantViolations(subject, choices))
+      : (await runWithPromises(completeScenario(subject, choices))).findings;
     return findings.flatMap(getFindingKeys);
   };
-  const allSteps = replayEvents(new Stepper(subject, [start]), events);
-  const found = getFailuresAfter(allSteps);
+  const allSteps = await runWithPromises(replayEvents(new Stepper(subject), start, events)).catch(
+    (error: unknown) => {
+      if (!(error instanceof UsageError)) throw error; // For example, a node waits for real I/O.
+    },
+  );
+  if (!allSteps) return undefined;
+  const found = await getFailuresAfter(allSteps);
   const targetFailure = getDecisiveFailures(outcome).find((name) => found.includes(name));
   if (targetFailure === undefined) return undefined;
-  const fails = async (steps: readonly string[]) => getFailuresAfter(steps).includes(targetFailure);
+  const fails = async (steps: readonly string[]) =>
+    (await getFailuresAfter(steps)).includes(targetFailure);
   const failingPrefix = await findShortestPrefix(allSteps, fails);
   return failingPrefix && filterApplicable(await minimizeList(failingPrefix, fails));
 }
@@ -86,14 +94,14 @@ function getFindingKeys({ type, name, evidence }: Finding): string[] {
 }
 
 /** Runs a list of steps and returns the steps that could be applied. */
-function getApplicableSteps(
+function* getApplicableSteps(
   subject: ScenarioTarget,
   choices: readonly string[],
-): readonly string[] {
+): Turns<readonly string[]> {
   const play = new Stepper(subject);
   for (const choice of choices) {
     try {
-      play.choose(choice);
+      yield* play.run(choice);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
     }
@@ -102,17 +110,22 @@ function getApplicableSteps(
 }
 
 /** Replays recorded events on a stepper. Returns the resulting steps, excluding `start`. */
-function replayEvents(play: Stepper, events: readonly RecordedEvent[]): readonly string[] {
+function* replayEvents(
+  play: Stepper,
+  start: string,
+  events: readonly RecordedEvent[],
+): Turns<readonly string[]> {
+  yield* play.run(start);
   const clockMsByNode = new Map<EndpointId, number>();
   for (const { nodes, time, find } of events) {
     const now = Math.floor(time / NANOSECONDS_PER_MS);
     for (const node of nodes) {
       const ms = now - (clockMsByNode.get(node) ?? 0);
       const isRunning = play.nodes.some(({ id, isRunning: runs }) => id === node && runs);
-      if (isRunning && ms > 0) play.choose(`pass ${node} ${ms}`);
+      if (isRunning && ms > 0) yield* play.run(`pass ${node} ${ms}`);
       clockMsByNode.set(node, now);
     }
-    for (const choice of find(play)) play.choose(choice);
+    yield* play.runAll(find(play));
   }
   return play.choices.slice(1);
 }

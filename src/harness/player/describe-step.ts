@@ -1,3 +1,4 @@
+import { stringifyForDisplay } from '../../diagram/display-json.ts';
 import { groupBy } from '../utils/group-by.ts';
 import { formatWordList } from '../utils/format.ts';
 import type { Frame, NodeFrame } from './frame.ts';
@@ -47,7 +48,7 @@ export function describeStepEffects(
  * isn't visible.
  */
 function areNodesUnchanged({ nodes }: Frame, before: Frame | undefined): boolean {
-  const serializeActors = ({ actors }: NodeFrame) => JSON.stringify(actors);
+  const serializeActors = ({ actors }: NodeFrame) => stringifyForDisplay(actors);
   return nodes.every((node, index) => {
     const previous = before?.nodes[index];
     if (!previous || (node.isRunning && !node.snapshot)) return false;

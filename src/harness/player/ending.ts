@@ -5,7 +5,10 @@ import { HistoryOperationTracker } from '../history/operation-tracker.ts';
 import { resolveWorkloadSettings } from '../workloads/generators/settings.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
+import { drainGenerator, type Turns } from '../stepper/turns.ts';
 import { createOperationSource, formatOperationText } from '../stepper/operation-text.ts';
+
+export { drainGenerator };
 
 /**
  * If the nodes are still changing after this many rounds, the final reads are sent anyway. If those
@@ -27,7 +30,7 @@ export interface CompletableCluster<E> {
   /**
    * Runs one fault-free round, until the next timers have fired. Returns whether a node has failed.
    */
-  runRound(): boolean;
+  runRound(): boolean | Turns<boolean>;
   /** Runs the final operations on a copy of the cluster and returns the violation, if any. */
   ask(): Generator<void, E | undefined>;
 }
@@ -58,7 +61,8 @@ export function* runToCompletion<E>(
       nextCheckRound *= 2;
     }
     visited.add(state);
-    hasFailed = cluster.runRound();
+    const round = cluster.runRound();
+    hasFailed = typeof round === 'boolean' ? round : yield* round;
     yield;
   }
   for (const state of visited) outcomeCache.set(state, outcome);
@@ -79,15 +83,17 @@ export function* completeScenario(
   subject: ScenarioTarget,
   choices: readonly string[],
 ): Generator<void, ScenarioEnding> {
-  const stepper = new Stepper(subject, choices);
+  const stepper = new Stepper(subject);
+  yield* stepper.runAll(choices);
   let ending!: ScenarioEnding;
   let hasSettled = false;
   const cluster: CompletableCluster<true> = {
     get state() {
-      return stepper.fingerprint;
+      // With hidden state, equal fingerprints don't prove a cycle.
+      return subject.hasHiddenState?.() ? stepper.choices.length : stepper.fingerprint;
     },
-    runRound() {
-      const hasFailed = stepper.runRound();
+    *runRound() {
+      const hasFailed = yield* stepper.runRoundInTurns();
       hasSettled ||= stepper.unsettled === undefined;
       return hasFailed;
     },
@@ -117,7 +123,8 @@ function* runFinalOperations(
   prefixLength: number,
   unsettled: string | undefined,
 ): Generator<void, ScenarioEnding> {
-  const stepper = new Stepper(subject, run);
+  const stepper = new Stepper(subject);
+  yield* stepper.runAll(run);
   const { nodes, clients, random, gone, deadlock } = stepper;
   const { workload } = subject;
   const source = createOperationSource(workload, nodes.length, random);
@@ -140,14 +147,13 @@ function* runFinalOperations(
       const operation = source.nextFinal?.(worker);
       if (!operation) break;
       const { waiting } = clients;
-      stepper.perform(id, operation, true);
+      yield* stepper.performFinal(id, operation);
       stepper.choices.push(`ask ${id} ${formatOperationText(workload, operation)}`);
       // Deliver any messages that the node sent to handle the request.
-      if (!stepper.hasFailed) stepper.recover();
+      if (!stepper.hasFailed) yield* stepper.runAll(stepper.generateRecoverySteps());
       const isWaiting = () => clients.waiting > waiting && !stepper.hasFailed;
       for (let wait = 0; isWaiting() && wait < MAX_WAIT_ROUNDS; wait++) {
-        stepper.runRound();
-        yield;
+        yield* stepper.runRoundInTurns();
       }
     }
   }
@@ -175,35 +181,34 @@ function createStallFinding(deadlock: string | undefined, unsettled: string | un
   return { ...finding, name: deadlock ?? `${unsettled} forever, even without further faults` };
 }
 
-/** Runs a generator to completion and returns its result. */
-export function drainGenerator<T>(steps: Generator<void, T>): T {
-  for (;;) {
-    const { done, value } = steps.next();
-    if (done) return value;
-  }
-}
-
 /**
  * Replays a scenario and returns the view's invariant violations and the unexpected node stops that
  * occur in any step.
  */
-export function findInvariantViolations(
+export function* collectInvariantViolations(
   subject: ScenarioTarget,
   choices: readonly string[],
-): Finding[] {
+): Turns<Finding[]> {
   const stepper = new Stepper(subject);
   const byName = new Map<unknown, Finding>();
   for (const choice of choices) {
-    const stops = stepper
-      .choose(choice)
-      .flatMap((effect) => (effect.type === 'stopped' ? effect.finding : []));
+    const effects = yield* stepper.run(choice);
+    const stops = effects.flatMap((effect) => (effect.type === 'stopped' ? effect.finding : []));
     for (const finding of [stepper.violation ?? [], stops].flat())
       byName.set(finding.name, finding);
   }
   return [...byName.values()];
 }
 
-/** Returns the outcome of continuing a scenario without further faults. */
+/** Like `collectInvariantViolations`, for nodes that use no promises. */
+export function findInvariantViolations(
+  subject: ScenarioTarget,
+  choices: readonly string[],
+): Finding[] {
+  return drainGenerator(collectInvariantViolations(subject, choices));
+}
+
+/** Like `completeScenario`, for nodes that use no promises. */
 export function getScenarioEnding(
   subject: ScenarioTarget,
   choices: readonly string[],
@@ -216,28 +221,36 @@ export function getScenarioEnding(
  * using as few rounds as possible. The list is empty if there is no violation, or if the scenario
  * already violates an invariant.
  */
-export function getStepsToViolation(
+export function* findStepsToViolation(
   subject: ScenarioTarget,
   choices: readonly string[],
-): readonly string[] {
-  if (findInvariantViolations(subject, choices).length > 0) return [];
+): Turns<readonly string[]> {
+  if ((yield* collectInvariantViolations(subject, choices)).length > 0) return [];
   const summarize = ({ findings }: ScenarioEnding) => findings.map(summarizeFinding).join('\n');
-  const violationSummary = summarize(getScenarioEnding(subject, choices));
+  const violationSummary = summarize(yield* completeScenario(subject, choices));
   if (violationSummary === '') return [];
-  const stepper = new Stepper(subject, choices);
-  stepper.recover();
+  const stepper = new Stepper(subject);
+  yield* stepper.runAll(choices);
+  yield* stepper.runAll(stepper.generateRecoverySteps());
   const timers = new Set(stepper.nodes.flatMap((node) => node.timers));
   const hasOriginalTimer = () =>
     stepper.nodes.some((node) => node.timers.some((timer) => timers.has(timer)));
   for (let round = 0, isOver = false; ; round++) {
     if (isOver || !hasOriginalTimer()) {
-      const ending = drainGenerator(
-        runFinalOperations(subject, stepper.choices, choices.length, stepper.unsettled),
-      );
+      const { choices: run, unsettled } = stepper;
+      const ending = yield* runFinalOperations(subject, run, choices.length, unsettled);
       if (isOver || summarize(ending) === violationSummary) return ending.choices;
     }
-    isOver = stepper.runRound() || round === MAX_ROUNDS;
+    isOver = (yield* stepper.runRoundInTurns()) || round === MAX_ROUNDS;
   }
+}
+
+/** Like `findStepsToViolation`, for nodes that use no promises. */
+export function getStepsToViolation(
+  subject: ScenarioTarget,
+  choices: readonly string[],
+): readonly string[] {
+  return drainGenerator(findStepsToViolation(subject, choices));
 }
 
 /** Runs a workload's checker on a client history and returns the violations. */

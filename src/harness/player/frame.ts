@@ -4,6 +4,7 @@ import type { EndpointId, Json } from '../../node/wire/message.ts';
 import type { StepperNode } from '../stepper/stepper-node.ts';
 import { getLinkKey } from '../stepper/base-stepper.ts';
 import type { StepEffect, Stepper, StepperMessage } from '../stepper/stepper.ts';
+import { stringifyForDisplay } from '../../diagram/display-json.ts';
 import type { AnyActorRef, AnyMachineSnapshot } from 'xstate';
 
 /** The displayed state of a node after a step. */
@@ -86,11 +87,12 @@ function getNodeView(
   before?: NodeFrame,
 ): NodeView {
   if (!snapshot) return {}; // The state of an external process isn't visible.
-  if (view) return view.node(snapshot as never);
-  return {
+  const seen: NodeView = view?.node(snapshot as never) ?? {
     role: getLeafStateKeys(snapshot.value).join(', '),
     ...createDefaultView(snapshot.context, before),
   };
+  // Everything that displays the values assumes that they are JSON.
+  return seen.values ? { ...seen, values: JSON.parse(stringifyForDisplay(seen.values)) } : seen;
 }
 
 function listLinks({ nodes, topology, subject }: Stepper): string[] {
@@ -155,7 +157,8 @@ function createDefaultView(context: unknown, before: PreviousNodeState | undefin
   const current = toRecord(context);
   const previous = before?.isRunning ? toRecord(before.snapshot?.context) : current;
   const isNew = (name: string) =>
-    current[name] !== previous[name] && stringify(current[name]) !== stringify(previous[name]);
+    current[name] !== previous[name] &&
+    stringifyForDisplay(current[name]) !== stringifyForDisplay(previous[name]);
   const changedEarlier = before?.isRunning ? (before.changed ?? []) : [];
   const changed = Object.keys(current).filter(
     (name) => changedEarlier.includes(name) || isNew(name),
@@ -163,7 +166,7 @@ function createDefaultView(context: unknown, before: PreviousNodeState | undefin
   const list = changed.find((name) => Array.isArray(current[name]));
   const note = changed
     .filter((name) => name !== list)
-    .map((name) => `${name} ${stringify(current[name]).slice(0, MAX_VALUE_LENGTH)}`)
+    .map((name) => `${name} ${stringifyForDisplay(current[name]).slice(0, MAX_VALUE_LENGTH)}`)
     .join(', ');
   return {
     changed,
@@ -173,5 +176,3 @@ function createDefaultView(context: unknown, before: PreviousNodeState | undefin
 }
 
 const toRecord = (context: unknown) => Object(context) as Record<string, unknown>;
-
-const stringify = (value: unknown) => JSON.stringify(value) ?? '';

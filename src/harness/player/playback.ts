@@ -1,12 +1,15 @@
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { type Frame, captureFrame } from './frame.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
+import { awaitTurns, waitForNextTask } from '../stepper/turns.ts';
 
 /**
- * Applies a step. For real-time nodes, returns a promise that resolves when the effects are
- * visible.
+ * Applies a step, and resolves when its effects are visible.
  */
-type ApplyStep = (stepper: Stepper, choice: string) => unknown;
+type ApplyStep = (stepper: Stepper, choice: string) => Promise<unknown>;
+
+const applyStepInProcess: ApplyStep = (stepper, choice) =>
+  awaitTurns(stepper.run(choice), () => stepper.subject.hasHiddenState?.() && waitForNextTask());
 
 /** Runs scenarios and caches their frames, so that stepping backward needs no replay. */
 export class Playback {
@@ -16,10 +19,7 @@ export class Playback {
   /** The cluster after the last cached step. */
   #stepper: Stepper;
 
-  constructor(
-    subject: ScenarioTarget,
-    applyStep: ApplyStep = (stepper, choice) => stepper.choose(choice),
-  ) {
+  constructor(subject: ScenarioTarget, applyStep: ApplyStep = applyStepInProcess) {
     this.#subject = subject;
     this.#applyStep = applyStep;
     this.#stepper = new Stepper(subject);

@@ -7,13 +7,15 @@ import type { ScenarioTarget } from '../stepper/stepper.ts';
 import { createMachineTarget } from '../stepper/machine-target.ts';
 
 /**
- * Creates a scenario target from a node module, with default options, and a workload.
+ * Creates a scenario target from a node module and a workload.
  *
+ * @param options The node's options that differ from their defaults.
  * @throws UsageError if the module's default export isn't a node
  */
 export function createScenarioTarget(
   module: NodeModule,
   workload: string | WorkloadDefinition,
+  options: Record<string, unknown> = {},
 ): ScenarioTarget {
   const node = getModuleNode(module);
   if (!node)
@@ -21,7 +23,7 @@ export function createScenarioTarget(
       'The module has no node to run. Export a state machine or a node definition as its default export.',
     );
   return createMachineTarget(
-    node.create(getOptionDefaults(node.options)),
+    node.create({ ...getOptionDefaults(node.options), ...options }),
     resolvePlayerWorkload(workload),
   );
 }

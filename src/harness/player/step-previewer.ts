@@ -12,9 +12,10 @@ export class StepPreviewer {
 
   /**
    * Returns whether applying `choice` after `choices` would have no effect: no node changes state,
-   * sends a message, or logs.
+   * sends a message, or logs. Returns `false` for nodes with hidden state, whose changes aren't visible.
    */
   isIdle(choices: readonly string[], choice: string): boolean {
+    if (this.#subject.hasHiddenState?.()) return false;
     this.#syncTo(choices);
     const stepper = this.#stepper;
     const before = stepper.fingerprint;

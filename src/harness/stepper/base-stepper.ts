@@ -17,7 +17,12 @@ type StepWithNode = Extract<ScenarioStep, { node?: EndpointId | undefined }>;
 /**
  * Maximum number of deliveries in one `deliver` step. Stops nodes that reply to each other forever.
  */
-const MAX_DELIVERIES = 10_000;
+export const MAX_DELIVERIES = 10_000;
+
+export const createLoopError = () =>
+  new UsageError(
+    `Possible infinite loop: nodes are still sending messages after ${MAX_DELIVERIES} deliveries`,
+  );
 
 /**
  * Base class of a cluster that advances one scenario step at a time. `Stepper` runs live nodes, and
@@ -48,14 +53,18 @@ export abstract class BaseStepper<M> {
   }
 
   /**
-   * Recovers from all faults: heals partitions, restarts killed nodes, and delivers all messages.
+   * Generates the steps that heal partitions, restart killed nodes, and deliver all messages. Apply
+   * each step before requesting the next.
    */
+  *generateRecoverySteps(): Generator<string> {
+    if (this.cut.size > 0) yield 'heal';
+    for (const node of this.#stoppedNodes) yield formatStep({ verb: 'restart', node });
+    if (this.waiting.length > 0) yield 'deliver';
+  }
+
+  /** Recovers from all faults. */
   recover(): void {
-    const stopped = this.#stoppedNodes.map((node) => ({ verb: 'restart', node }) as const);
-    const recoverySteps: ScenarioStep[] =
-      this.cut.size > 0 ? [{ verb: 'heal' }, ...stopped] : stopped;
-    for (const recoveryStep of recoverySteps) this.choose(formatStep(recoveryStep));
-    if (this.waiting.length > 0) this.choose('deliver');
+    for (const step of this.generateRecoverySteps()) this.choose(step);
   }
 
   /**
@@ -161,10 +170,7 @@ export abstract class BaseStepper<M> {
   }
 
   #deliverEach(): void {
-    if (!this.deliverAll())
-      throw new UsageError(
-        `Possible infinite loop: nodes are still sending messages after ${MAX_DELIVERIES} deliveries`,
-      );
+    if (!this.deliverAll()) throw createLoopError();
   }
 
   #remove(link?: LinkSelector): M[] {

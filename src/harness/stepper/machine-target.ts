@@ -1,8 +1,12 @@
+import type { AnyActor } from 'xstate';
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import { SimulatedNode } from '../cluster/simulated-node/simulated-node.ts';
 import { MemoryDisk } from '../cluster/disks/memory-disk.ts';
 import { validateView } from '../cluster/simulated-node/validate-view.ts';
 import { createNodeStoppedFinding } from '../cluster/simulated-node/invariant-monitor.ts';
+import { RealIoDetector } from '../cluster/hosts/real-io-detector.ts';
+import { isStateMachine } from '../../node/xstate/internals.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
 import type { Workload } from '../workloads/workload.ts';
 import type { ScenarioTarget } from './stepper.ts';
 
@@ -18,8 +22,14 @@ export function createMachineTarget(
   workload: Workload,
   isolateModules = false,
 ): ScenarioTarget {
+  let hasHiddenState = false;
   const createNode: ScenarioTarget['createNode'] = (id, seed, { soon, send, log, stopped }) => {
     let starts = 0;
+    const realIoDetector = new RealIoDetector(id, ({ problem }) =>
+      soon(() => {
+        throw new UsageError(`${problem}. Test this node with real processes instead.`);
+      }),
+    );
     return new SimulatedNode({
       id,
       program,
@@ -30,8 +40,22 @@ export function createMachineTarget(
       send,
       log: (text) => log(id, text),
       onEnd: (failure) => stopped(id, createNodeStoppedFinding(id, failure)),
+      onActor(actor, isRunning) {
+        hasHiddenState ||= !isStateMachine((actor as AnyActor).logic);
+        realIoDetector.trackActor(actor, isRunning);
+      },
+      onOutsideWork: realIoDetector.reportAsyncResource,
+      onUse(use) {
+        hasHiddenState ||= use === 'timer';
+      },
     });
   };
   const view = program.view && validateView(program.view);
-  return { createNode, workload, view, protocol: program.protocol };
+  return {
+    createNode,
+    workload,
+    view,
+    protocol: program.protocol,
+    hasHiddenState: () => hasHiddenState,
+  };
 }

@@ -14,7 +14,8 @@ import { InvariantMonitor } from '../cluster/simulated-node/invariant-monitor.ts
 import { getAwaitedSender, describeDeadlock, describeUnsettled } from './deadlock.ts';
 import { parseStep } from './step.ts';
 import { StepperClients } from './stepper-clients.ts';
-import { BaseStepper, type NodeStep } from './base-stepper.ts';
+import { drainGenerator, type Turns } from './turns.ts';
+import { BaseStepper, createLoopError, MAX_DELIVERIES, type NodeStep } from './base-stepper.ts';
 import { formatMessageLabel } from './label.ts';
 import type { CreateNode, StepperNode } from './stepper-node.ts';
 import { parseOperationText } from './operation-text.ts';
@@ -41,6 +42,11 @@ export interface ScenarioTarget {
   view?: View<never> | undefined;
   /** The nodes' message protocol. Set only for in-process state machines. */
   protocol?: NodeProgram['protocol'];
+  /**
+   * Whether any node has used a promise actor, a callback actor, or `setTimeout` so far. Such a node
+   * has state that its fingerprint doesn't cover, and may still be working when a turn ends.
+   */
+  hasHiddenState?: () => boolean;
 }
 
 const MAX_NODES = 25;
@@ -57,6 +63,9 @@ const RESTART_MS = 10;
 /**
  * A cluster of live nodes that advances only through explicit steps (see `ScenarioStep`). With
  * in-process nodes, the same steps always produce the same messages.
+ *
+ * A step consists of turns, each of which handles one message or timer. `choose` runs them without
+ * a pause, and `run` lets the caller wait for the nodes' promises between them.
  */
 export class Stepper extends BaseStepper<StepperMessage> {
   readonly nodes: StepperNode[] = [];
@@ -72,6 +81,10 @@ export class Stepper extends BaseStepper<StepperMessage> {
   readonly #services = new Map<EndpointId, MaelstromService>();
   /** Callbacks that run after the current event has been handled. */
   #pendingCallbacks: (() => void)[] = [];
+  /** The turns that remain in the current step. `undefined` between steps. */
+  #turns: (() => Turns)[] | undefined;
+  /** Client requests that are delivered before the next of `#turns`. */
+  #requests: (() => Turns)[] = [];
   /** The effects of the last step. Nodes that run in real time can add more effects later. */
   effects: StepEffect[] = [];
   /**
@@ -88,8 +101,9 @@ export class Stepper extends BaseStepper<StepperMessage> {
     this.clients = new StepperClients({
       workload: subject.workload,
       ask: (client, id, body) => {
-        this.#getNode(id).deliver(client, body);
-        this.#endTurn();
+        const turn = () => this.#takeTurn(() => this.#getNode(id).deliver(client, body));
+        if (this.#turns) this.#requests.push(turn);
+        else drainGenerator(turn()); // A node that runs in real time replied after the step ended.
       },
       onAnswer: (node, question, reply) =>
         this.effects.push({ type: 'answered', node, question, reply }),
@@ -105,6 +119,11 @@ export class Stepper extends BaseStepper<StepperMessage> {
    * @throws UsageError if the step isn't possible in the current state
    */
   override choose(line: string): readonly StepEffect[] {
+    return drainGenerator(this.run(line));
+  }
+
+  /** Like `choose`, but yields after each turn. */
+  *run(line: string): Turns<readonly StepEffect[]> {
     const step = parseStep(line);
     if ((step.verb === 'start') !== (this.nodes.length === 0)) {
       throw new UsageError(
@@ -114,21 +133,35 @@ export class Stepper extends BaseStepper<StepperMessage> {
     const before = this.effects;
     this.effects = [];
     try {
-      if (step.verb === 'start') this.#start(step.count, step.topology);
-      else this.applyStep(step);
+      if (step.verb === 'start') yield* this.#start(step.count, step.topology);
+      else if (step.verb === 'deliver' && !step.link && !step.isRound) {
+        if (!(yield* this.#deliverUntilQuiet())) throw createLoopError();
+      } else yield* this.#runTurns(() => this.applyStep(step));
     } catch (error) {
       if (this.effects.length === 0) this.effects = before; // The step had no effect.
       throw error;
     }
-    this.#endTurn();
     this.choices.push(line);
     this.violation = this.#invariantMonitor?.check(this.nodes)?.finding;
     return this.effects;
   }
 
-  /** Sends a client operation to a node. */
-  perform(id: EndpointId, operation: Operation, isFinal = false): void {
-    this.clients.perform(id, operation, isFinal);
+  /** Runs several steps. */
+  *runAll(lines: Iterable<string>): Turns {
+    for (const line of lines) yield* this.run(line);
+  }
+
+  /** Like `runRound`, but yields after each turn. */
+  *runRoundInTurns(): Turns<boolean> {
+    yield* this.runAll(this.generateRecoverySteps());
+    yield* this.run(this.#getWaitStep());
+    if (this.waiting.length > 0) yield* this.run('deliver');
+    return this.hasFailed;
+  }
+
+  /** Sends one of the workload's final operations to a node. */
+  performFinal(id: EndpointId, operation: Operation): Turns {
+    return this.#runTurns(() => this.clients.perform(id, operation, true));
   }
 
   /** The serialized state of all nodes, for comparison. Excludes in-flight messages. */
@@ -188,7 +221,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   protected ask(id: EndpointId, question: string): void {
-    this.perform(id, parseOperationText(this.subject.workload, question.split(' ')));
+    this.clients.perform(id, parseOperationText(this.subject.workload, question.split(' ')), false);
   }
 
   protected applyNodeStep(id: EndpointId, step: NodeStep): void {
@@ -198,7 +231,8 @@ export class Stepper extends BaseStepper<StepperMessage> {
       this.clients.stopWaitingFor(id);
       if (step.isForever) this.gone.add(id);
     } else if (step.verb === 'fire') this.#fire(node, step.place);
-    else if (step.verb === 'pass') node.advanceTime(step.ms ?? node.nextTimerMs);
+    else if (step.verb === 'pass')
+      this.#turns?.push(() => this.#pass(node, step.ms ?? node.nextTimerMs));
     else {
       if (step.isEmpty) node.disk?.erase();
       node.advanceTime(RESTART_MS);
@@ -215,8 +249,24 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   protected wait(): void {
+    this.choose(this.#getWaitStep());
+  }
+
+  #getWaitStep(): string {
     const nextMs = Math.min(...this.nodes.map(({ nextTimerMs }) => nextTimerMs));
-    this.choose(`pass ${Math.max(ROUND_MS, Number.isFinite(nextMs) ? Math.ceil(nextMs) : 0)}`);
+    return `pass ${Math.max(ROUND_MS, Number.isFinite(nextMs) ? Math.ceil(nextMs) : 0)}`;
+  }
+
+  /** Stops at each timer, so that a promise that it resolves continues before the next one fires. */
+  *#pass(node: StepperNode, totalMs: number): Turns {
+    let remainingMs = totalMs;
+    for (let ms = node.nextTimerMs; ms < remainingMs; ms = node.nextTimerMs) {
+      remainingMs -= ms;
+      node.advanceTime(ms);
+      yield;
+    }
+    node.advanceTime(remainingMs);
+    yield;
   }
 
   #fire(node: StepperNode, place?: number): void {
@@ -228,7 +278,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
     return node.advanceTime(node.nextTimerMs);
   }
 
-  #start(count: number, topologyName = 'grid'): void {
+  *#start(count: number, topologyName = 'grid'): Turns {
     if (!(Number.isInteger(count) && count > 0 && count <= MAX_NODES)) {
       throw new UsageError(
         `Invalid node count ${count}. Use 1 to ${MAX_NODES} nodes. Example: start 5`,
@@ -251,8 +301,8 @@ export class Stepper extends BaseStepper<StepperMessage> {
         }),
       );
     }
-    for (const node of this.nodes) this.#launch(node);
-    this.deliverAll(); // Finish startup traffic before the first client request.
+    for (const node of this.nodes) yield* this.#runTurns(() => this.#launch(node));
+    yield* this.#deliverUntilQuiet(); // Finish startup traffic before the first client request.
     this.effects = [];
   }
 
@@ -288,6 +338,17 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   protected arrive(message: StepperMessage): void {
+    this.#turns?.push(() => this.#takeTurn(() => this.#deliver(message)));
+  }
+
+  /** Returns whether the messages stopped before the limit. */
+  *#deliverUntilQuiet(): Turns<boolean> {
+    for (let count = 0; count < MAX_DELIVERIES && this.waiting.length > 0; count++)
+      yield* this.#runTurns(() => this.deliverAll(1));
+    return this.waiting.length === 0;
+  }
+
+  #deliver(message: StepperMessage): void {
     const { src, dest, body } = message;
     const create = Object.hasOwn(maelstromServices, dest) ? maelstromServices[dest] : undefined;
     const service = create && getOrAdd(this.#services, dest, () => create(this.random));
@@ -298,12 +359,32 @@ export class Stepper extends BaseStepper<StepperMessage> {
     node?.deliver(src, body);
     const reply = service?.serve(src, body);
     if (reply) this.#send({ src: dest, dest: src, body: { ...reply, in_reply_to: body.msg_id } });
-    this.#endTurn();
   }
 
-  #endTurn(): void {
-    for (let next = this.#pendingCallbacks.shift(); next; next = this.#pendingCallbacks.shift())
-      next();
+  /** Calls `begin`, and then runs the turns that it queued. */
+  *#runTurns(begin: () => void): Turns {
+    const turns: (() => Turns)[] = (this.#turns = []);
+    const getNextTurn = () => this.#requests.shift() ?? turns.shift();
+    try {
+      begin();
+      do {
+        for (let turn = getNextTurn(); turn; turn = getNextTurn()) yield* turn();
+        yield* this.#takeTurn(() => {});
+      } while (this.#requests.length > 0);
+    } finally {
+      this.#turns = undefined;
+      this.#requests = [];
+    }
+  }
+
+  /** Runs node code, followed by the callbacks that it or its promises defer. */
+  *#takeTurn(act: () => void): Turns {
+    act();
+    do {
+      for (let next = this.#pendingCallbacks.shift(); next; next = this.#pendingCallbacks.shift())
+        next();
+      yield;
+    } while (this.#pendingCallbacks.length > 0);
   }
 
   #getNode(id: EndpointId): StepperNode {

@@ -20,12 +20,14 @@ import { loadInitialRun } from './use-player.ts';
 import type { Frame } from '../../harness/player/frame.ts';
 import type { PlayerUpdate } from '../../harness/player/serve-player-socket.ts';
 
-/** The data that `lab play` embeds in the page. */
+/** The data that `maelstate play` embeds in the page. */
 interface PageContent {
   /** The file name of the node module. */
   file: string;
   /** The node module. Absent if the nodes run on the server. */
   module?: Parameters<typeof createScenarioTarget>[0];
+  /** The node's options that differ from their defaults. */
+  options?: Record<string, unknown>;
   workload: string | WorkloadDefinition;
   /** The predefined scenarios. The page opens the first one by default. */
   scenarios: readonly Scenario[];
@@ -36,17 +38,22 @@ interface PageContent {
  * Renders the player into the `#play` element. This is the entry point that the generated page
  * calls.
  */
-export async function showPlayer({ file, module, ...content }: PageContent): Promise<void> {
+export async function showPlayer({
+  file,
+  module,
+  options,
+  ...content
+}: PageContent): Promise<void> {
   addStyles(ringStyle, statechartStyle, contextStyle, spaceTimeStyle, playStyle, embeddedStyle);
   const root = document.getElementById('play') as HTMLElement;
-  const subject = module && createScenarioTarget(module, content.workload);
+  const subject = module && createScenarioTarget(module, content.workload, options);
   const playback = subject ? new Playback(subject) : new RemotePlayback();
   const { scenarios, charts } = content;
   const isEmbedded = new URLSearchParams(location.search).has('embedded');
   const start = await loadInitialRun(playback, scenarios, isEmbedded);
   const workload = resolvePlayerWorkload(content.workload);
   root.replaceChildren();
-  const config = { file, workload, subject, playback, scenarios, start };
+  const config = { file, options, workload, subject, playback, scenarios, start };
   render(
     isEmbedded ? <EmbeddedPlayer {...config} /> : <PlayPage game={config} charts={charts} />,
     root,

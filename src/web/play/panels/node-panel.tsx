@@ -1,3 +1,4 @@
+import { stringifyForDisplay } from '../../../diagram/display-json.ts';
 import type { PageChart } from '../../../diagram/page-chart.ts';
 import type { Frame } from '../../../harness/player/frame.ts';
 import { NodeDetailsPanel } from '../../shared/statechart/node-details.tsx';
@@ -49,4 +50,4 @@ const getNodeActors = (frame: Frame | undefined, id: string) =>
   frame?.nodes.find((node) => node.id === id)?.actors ?? [];
 
 /** Converts a context to plain JSON data. Returns `undefined` if there is no context. */
-const toPlainJson = (context: unknown) => context && JSON.parse(JSON.stringify(context));
+const toPlainJson = (context: unknown) => context && JSON.parse(stringifyForDisplay(context));

@@ -1,0 +1,54 @@
+import {
+  consumeNodeMicrotaskFlag,
+  drainNodeMicrotasks,
+  enableAsyncSandboxes,
+  hasNodeMicrotasks,
+} from '../cluster/sandbox/async-sandbox.ts';
+import type { ScenarioTarget } from '../stepper/stepper.ts';
+import { awaitTurns, type Turns } from '../stepper/turns.ts';
+import { collectInvariantViolations, completeScenario, summarizeFinding } from './ending.ts';
+
+const MUST_AWAIT = 'the node uses promises, so the result must be awaited: await play(…)';
+
+/** Runs turns in Node.js, and lets the nodes' promises settle after each one. */
+export function runWithPromises<T>(turns: Turns<T>): Promise<T> {
+  enableAsyncSandboxes();
+  return awaitTurns(turns, () => hasNodeMicrotasks() && drainNodeMicrotasks());
+}
+
+/**
+ * Replays a scenario, continues it without faults, and describes the violations.
+ *
+ * The result is an array, because released tests use it without `await`. If a node creates a
+ * promise, the array only says so, and awaiting it replays the scenario with promises.
+ */
+export function checkScenario(
+  subject: ScenarioTarget,
+  choices: readonly string[],
+): string[] & PromiseLike<string[]> {
+  function* findViolations(): Turns<string[]> {
+    const violations = yield* collectInvariantViolations(subject, choices);
+    const { findings } = yield* completeScenario(subject, choices);
+    return [...violations, ...findings].map(summarizeFinding);
+  }
+  const found = runUntilPromise(findViolations());
+  let awaited: Promise<string[]> | undefined;
+  const then: PromiseLike<string[]>['then'] = (resolve, reject) => {
+    awaited ??= found ? Promise.resolve(found) : runWithPromises(findViolations());
+    return awaited.then(resolve, reject);
+  };
+  const result = [...(found ?? [MUST_AWAIT])];
+  // oxlint-disable-next-line unicorn/no-thenable -- the result is meant to be awaited
+  return Object.defineProperty(result, 'then', { value: then }) as never;
+}
+
+/** Runs turns synchronously. Returns `undefined` as soon as node code uses a promise. */
+function runUntilPromise<T>(turns: Turns<T>): T | undefined {
+  enableAsyncSandboxes();
+  consumeNodeMicrotaskFlag(); // Ignore the promises of earlier runs.
+  for (;;) {
+    const { done, value } = turns.next();
+    if (hasNodeMicrotasks()) return undefined;
+    if (done) return value;
+  }
+}
