@@ -1,12 +1,15 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, it } from '@jest/globals';
 import { createLab } from '../support/processes/lab-process.ts';
 
 const env = { ...process.env, VITE_STATE: 'fromVite', API_TOKEN: 'secret-token-value' };
 const { folder, run } = createLab(env);
 const lab = (command: string) => run(command.split(' '));
-const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
+function write(name: string, text: string): void {
+  mkdirSync(dirname(join(folder, name)), { recursive: true });
+  writeFileSync(join(folder, name), text);
+}
 
 write('tsconfig.json', '{ "compilerOptions": { "jsx": "preserve" } }');
 write('dialog.css', 'p { color: red }');
@@ -61,4 +64,42 @@ it('saves a play page without the values of environment variables', async () => 
   expect(readFileSync(join(folder, 'page.html'), 'utf8')).not.toMatch(
     /secret-token-value|fromVite/,
   );
+});
+
+it.each([
+  ['svg', "Object.defineProperty(globalThis, 'window', { value: Object.freeze({}) });"],
+  ['play', 'Object.assign(globalThis, { window: new EventTarget(), document: {} });'],
+])('draws a machine whose module defines a stand-in for window: %s', async (format, stub) => {
+  write(`${format}-stub.ts`, `${stub}\nexport { default } from './echo.tsx';`);
+  const command = format === 'svg' ? 'diagram' : 'play -w echo -o stub.html --bin';
+  expect(await lab(`${command} ${format}-stub.ts`)).toMatchObject({ status: 0, stderr: '' });
+});
+
+it('applies the rest of a tsconfig.json that extends a package that is not installed', async () => {
+  write('app/tsconfig.json', '{ "files": [], "references": [{ "path": "./tsconfig.app.json" }] }');
+  write(
+    'app/tsconfig.app.json',
+    `{ // TypeScript allows comments and trailing commas.
+      "extends": ["@example/tsconfig/strict.json", "./config/base"],
+      "compilerOptions": { "useDefineForClassFields": false, },
+    }`,
+  );
+  write('app/config/base.json', '{ "compilerOptions": { "paths": { "@/*": ["../src/*"] } } }');
+  write('app/src/id.ts', "export enum Id { Ticket = 'ticket' }");
+  write(
+    'app/ticket.ts',
+    `import { createMachine } from 'xstate';
+     import { Id } from '@/id';
+     class Fields { unset?: number }
+     export default createMachine({ id: Id.Ticket, context: { keys: Object.keys(new Fields()) } });`,
+  );
+  const { stdout, stderr } = await lab('diagram app/ticket.ts --format json');
+  expect(stderr).toBe('');
+  expect(JSON.parse(stdout)).toEqual({ id: 'ticket', context: { keys: [] } });
+
+  write('app/tsconfig.json', '{ "extends": ');
+  expect(await lab('diagram app/ticket.ts --format json')).toMatchObject({
+    status: 254,
+    stderr: expect.stringContaining('tsconfig.json'),
+  });
 });

@@ -1,7 +1,14 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import type { OutputOptions, Plugin, RolldownError, RolldownLog } from 'rolldown';
+import type {
+  InputOptions,
+  OutputOptions,
+  Plugin,
+  RolldownError,
+  RolldownLog,
+  RolldownOutput,
+} from 'rolldown';
 import { addRemovedNameHint } from '../../node/runtime/options/removed-names.ts';
 import { assertNotDirectory } from '../node-file.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
@@ -9,6 +16,8 @@ import { packageFolder } from '../../package-folder.ts';
 import { isBuiltin } from 'node:module';
 import { assetModuleTypes, jsxRuntimeFallback } from './components.ts';
 import { importMeta } from './import-meta.ts';
+import { partialTsconfig } from './partial-tsconfig.ts';
+import { isMissingTsconfig } from '../typescript/tsconfig.ts';
 
 /** A bundled script. */
 export interface Bundle {
@@ -59,10 +68,8 @@ export async function bundle(
 ): Promise<Bundle> {
   assertNotDirectory(file);
   if (!existsSync(file)) throw new UsageError(`File not found: ${file}`);
-  // Imported lazily because it loads a large native binary.
-  const { rolldown } = await import('rolldown');
   const problems: string[] = [];
-  const build = await rolldown({
+  const options: InputOptions = {
     input: entry === undefined ? file : ENTRY_ID,
     cwd: dirname(file),
     platform: 'node',
@@ -82,14 +89,28 @@ export async function bundle(
       else if (log.code !== 'CONFIGURATION_FIELD_CONFLICT')
         process.stderr.write(`${formatBundlerLog(log)}\n`);
     },
-  });
+  };
   try {
-    const { output } = await build.generate({ codeSplitting: false, ...outputOptions });
+    const { output } = await generate(options, { codeSplitting: false, ...outputOptions });
     if (problems.length > 0) throw new UsageError(formatBuildFailure(file, problems));
     const [{ code, map }] = output;
     return { code, ...(map && { map: map.toString() }) };
   } catch (error) {
     throw toUsageError(file, error as Error);
+  }
+}
+
+async function generate(input: InputOptions, output: OutputOptions): Promise<RolldownOutput> {
+  // Imported lazily because it loads a large native binary.
+  const { rolldown } = await import('rolldown');
+  const build = await rolldown(input);
+  try {
+    return await build.generate(output);
+  } catch (error) {
+    const { errors = [] } = error as { errors?: RolldownError[] };
+    if (input.tsconfig === false || !errors.some(isMissingTsconfig)) throw error;
+    const plugins = [input.plugins, partialTsconfig];
+    return await generate({ ...input, tsconfig: false, plugins }, output);
   } finally {
     await build.close();
   }
@@ -100,9 +121,8 @@ export async function bundle(
  * which `bundle` reports later.
  */
 export async function importsNodeApi(file: string): Promise<boolean> {
-  const { rolldown } = await import('rolldown');
   let isFound = false;
-  const build = await rolldown({
+  const options: InputOptions = {
     input: file,
     cwd: dirname(file),
     platform: 'node',
@@ -112,9 +132,8 @@ export async function importsNodeApi(file: string): Promise<boolean> {
       isFound ||= NODE_API_IMPORT.test(id);
       return isFound || PROVIDED_PACKAGES.test(id);
     },
-  });
-  await build.generate().catch(() => {});
-  await build.close();
+  };
+  await generate(options, {}).catch(() => {});
   return isFound;
 }
 

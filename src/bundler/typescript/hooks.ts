@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { LoadFnOutput, LoadHookContext, ResolveHookContext } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { stripVTControlCharacters } from 'node:util';
 import { getMissingDependencyHint } from '../missing-dependency-hint.ts';
+import { compileTypeScript } from './compile.ts';
 
 const compiler = await import('rolldown/utils').catch((error: Error) => {
   // Without the compiler, fall back to the built-in type stripping of newer Node.js versions.
@@ -40,17 +40,13 @@ export function load(
 ): LoadFnOutput {
   if (!compiler || !/^file:[^?#]*\.[mc]?ts([?#]|$)/.test(url)) return nextLoad(url, context);
   const file = fileURLToPath(url);
-  const { code, errors, map } = compiler.transformSync(file, readFileSync(file, 'utf8'), {
-    sourcemap: true,
-  });
-  const [error] = errors;
-  if (error) throw new SyntaxError(`${file}: ${stripVTControlCharacters(error.message)}`);
+  const { code, map } = compileTypeScript(compiler, file, readFileSync(file, 'utf8'));
   // If Node.js supports TypeScript and package.json sets `type`, the format is `module-typescript`
-  // or `commonjs-typescript`.
-  const kind = /\.[mc]ts$/.exec(file)?.[0] ?? context.format;
-  const isCommonJs = kind
-    ? /^\.?c/.test(kind)
-    : !compiler.parseSync(file, code).module.hasModuleSyntax;
+  // or `commonjs-typescript`. `npm init` sets the latter, but `import` still needs an ES module.
+  const isCommonJs = /\.[mc]ts$/.test(file)
+    ? file.endsWith('.cts')
+    : !context.format?.startsWith('module') &&
+      !compiler.parseSync(file, code).module.hasModuleSyntax;
   const encoded = Buffer.from(JSON.stringify(map)).toString('base64');
   return {
     format: isCommonJs ? 'commonjs' : 'module',
