@@ -8,7 +8,8 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const stampFile = `${root}dist/.built`;
-const sourceDirectories = ['src', 'machines', 'test/machines']; // Templates include tests from test/machines.
+// The templates of `maelstate new` include files from the test directories.
+const sourceDirectories = ['src', 'machines', 'test/examples', 'test/machines', 'test/templates'];
 const rootFiles = readdirSync(root).filter((name) => /\.(json|ts)$/.test(name));
 
 const listFiles = (directory) =>

@@ -37,6 +37,8 @@ const copyFiles: Plugin = {
         : [`machines/${name}`, `test/machines/${name}`];
       copy(`${file}/${name}.ts`, `templates/${name}.ts`);
       copy(`${test}/${name}.test.ts`, `templates/${name}.test.ts`);
+      const model = name === 'simple-gossip' ? `${file}/model` : `test/templates/${name}.model`;
+      copy(`${model}.test.ts`, `templates/${name}.model.test.ts`);
     }
     const styles = ['shared/theme', 'runs/runs'].map((name) => readFileSync(`src/web/${name}.css`));
     this.emitFile({ type: 'asset', fileName: 'runs.css', source: styles.join('\n') });
@@ -100,6 +102,8 @@ const cliBundle = defineConfig({
     'explore-worker': 'src/harness/fuzzer/explore-worker.ts',
     typescript: 'src/bundler/typescript/register.ts',
     'typescript-hooks': 'src/bundler/typescript/hooks.ts',
+    'jest-preset': 'src/bundler/typescript/jest-preset.ts',
+    'jest-transform': 'src/bundler/typescript/jest-transform.ts',
   },
   platform: 'node',
   plugins: [...plugins, copyFiles],

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { createLab, labBin } from '../support/processes/lab-process.ts';
@@ -44,7 +44,7 @@ describe('maelstate new', () => {
       const suggestedCommands = [...stdout.matchAll(/^ {2}(.*)$/gm)].map(([, line]) => line);
       const command = suggestedCommands
         .join(' && ')
-        .replace(/\S+ challenge 1/, `${labBin} challenge 1 --rate 50 --time-limit 1`);
+        .replace(/^(.* && )?.* challenge 1/, `$1${labBin} challenge 1 --rate 50 --time-limit 1`);
       expect(await lab.runShell(command, lang)).toMatchObject({
         status: 0,
         stdout: expect.stringMatching(/Echo: passed/),
@@ -77,6 +77,39 @@ describe('maelstate new', () => {
       typeCheckHint,
     );
     expect(readFileSync(config, 'utf8')).toBe('{}');
+  });
+
+  /** Creates a project that has this package and Jest installed, and returns its package.json. */
+  function createProject(name: string, test: string): string {
+    const root = join(import.meta.dirname, '../..');
+    const modules = join(lab.folder, name, 'node_modules');
+    mkdirSync(modules, { recursive: true });
+    symlinkSync(root, join(modules, 'maelstate'));
+    for (const module of ['jest', '@jest', 'xstate'])
+      symlinkSync(join(root, 'node_modules', module), join(modules, module));
+    const manifest = join(modules, '../package.json');
+    writeFileSync(manifest, JSON.stringify({ type: 'commonjs', scripts: { test } }));
+    return manifest;
+  }
+
+  it.each([
+    ['jest', [], /Test Suites: 2 passed/],
+    ['node', ['--test-runner', 'node'], /pass 2/],
+  ])('makes npm test pass with the %s runner', async (runner, flags, summary) => {
+    createProject(runner, 'echo "Error: no test specified" && exit 1');
+    expect((await lab.run(['new', 'mine', ...flags], runner)).stdout).toMatch(/^ {2}npm test$/m);
+    const { status, stdout, stderr } = await lab.runShell('npm test', runner);
+    expect(stdout + stderr).toMatch(summary);
+    expect(status).toBe(0);
+  });
+
+  it("keeps the user's test script, and prints what to add", async () => {
+    const manifest = createProject('own-script', 'mocha');
+    const before = readFileSync(manifest, 'utf8');
+    const { stdout } = await lab.run(['new', 'mine', '--test-runner', 'vitest'], 'own-script');
+    expect(stdout).toContain('npm install -D vitest');
+    expect(stdout).toContain('add: && npx vitest run');
+    expect(readFileSync(manifest, 'utf8')).toBe(before);
   });
 
   it('does not overwrite existing files and rejects --like for languages other than TypeScript', async () => {

@@ -1,7 +1,9 @@
 import { basename, extname } from 'node:path';
 import { type Command, Option } from 'commander';
 import type { DiagramFlags } from './diagram.ts';
-import { type Template, templates } from './templates.ts';
+import type { NewFlags } from './new.ts';
+import { testRunners } from './test-runners.ts';
+import { templates } from './templates.ts';
 import { starters } from './starters.ts';
 
 /** Adds the commands that write, draw and build nodes. */
@@ -45,7 +47,13 @@ export function addNodeCommands(program: Command): void {
         Object.keys(templates),
       ),
     )
-    .action(async (path: string, flags: { like?: Template; lang: string }) => {
+    .addOption(
+      new Option(
+        '--test-runner <runner>',
+        'test runner, TypeScript only; jest adds a model test (default: the installed one, or node)',
+      ).choices(Object.keys(testRunners)),
+    )
+    .action(async (path: string, flags: NewFlags) => {
       const { runNewCommand } = await import('./new.ts');
       runNewCommand(path, flags);
     });

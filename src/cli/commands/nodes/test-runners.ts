@@ -8,16 +8,33 @@ export interface TestRunner {
   module: TestRunnerModule;
   /** Runs the test files that follow it. */
   command: string;
+  /** The arguments that make `command` run every test outside the store. */
+  allTests?: string;
+  /** The packages that must be installed. */
+  packages: readonly string[];
 }
 
 export const testRunners = {
   jest: {
     name: 'jest',
     module: '@jest/globals',
-    command: 'node --experimental-vm-modules node_modules/.bin/jest',
+    command: 'node --experimental-vm-modules node_modules/jest/bin/jest.js --preset maelstate',
+    packages: ['jest', '@jest/globals'],
   },
-  vitest: { name: 'vitest', module: 'vitest', command: 'npx vitest run' },
-  node: { name: 'node', module: 'node:test', command: 'node --import maelstate/typescript --test' },
+  vitest: {
+    name: 'vitest',
+    module: 'vitest',
+    command: 'npx vitest run',
+    allTests: '--exclude "store/**"',
+    packages: ['vitest'],
+  },
+  node: {
+    name: 'node',
+    module: 'node:test',
+    command: 'node --import maelstate/typescript --test',
+    allTests: '*.test.*ts',
+    packages: [],
+  },
 } satisfies Record<string, TestRunner>;
 
 /**
