@@ -126,7 +126,7 @@ export class ActorReader {
         return this.#changeFeed.latest(request.since);
       case 'watch':
         if (request.state !== undefined) assertStateExists(machine, request.state as StateValue);
-        if (request.since === undefined) await store.latest();
+        if (request.since === undefined) await this.#readCurrent(request.id);
         else await this.#catchUpIfMissing([request.id]);
         return this.#changeFeed.after(request.id, request.since);
       default:
@@ -144,22 +144,23 @@ export class ActorReader {
   }
 
   async #get(id: string): Promise<object> {
-    const actor = (await this.#store.latest()).actors.get(id);
+    const { actor, isAwake } = await this.#readCurrent(id);
     if (!actor) throw createActorNotFoundError(id);
-    // If the actor can't fire its timers or migrate, return its stored state.
-    if (this.#needsWake(actor)) await this.#owner.execute({ type: 'wake', id }).catch(() => {});
     const state = this.#store.state as HostedActorsState;
+    const details = toActorDetails(this.#settings.machine, actor);
+    // During a rolling deployment, the owner can be in a state that this node's machine lacks.
+    if (isAwake && details.status === 'waiting' && !details.waits) details.status = 'active';
     const dispatcher = this.#owner.getDispatcher();
     const undelivered = listUndeliveredOfSender(state, id, MAX_UNDELIVERED_IN_DETAILS, dispatcher);
     return {
-      ...toActorDetails(this.#settings.machine, state.actors.get(id) ?? actor),
+      ...details,
       ...(undelivered.length > 0 && { undelivered }),
     };
   }
 
   async #readHistory({ id, as, since }: ActorRequestBody & { type: 'history' }): Promise<object> {
     const { name, machine, history } = this.#settings;
-    if (!(await this.#store.latest()).actors.get(id)) throw createActorNotFoundError(id);
+    if (!(await this.#readCurrent(id)).actor) throw createActorNotFoundError(id);
     // The oldest record only supplies the state before the others.
     const records = history.events > 0 ? await this.#store.readHistory(id, history.events + 1) : [];
     return withDisplayLimit(() =>
@@ -178,23 +179,30 @@ export class ActorReader {
   }
 
   /**
-   * Returns whether an actor has an overdue timer or a pending migration, which is common right
-   * after startup.
+   * Reads an actor after the owner has migrated it and fired its expired timers, which is often
+   * still to be done right after startup. If the owner can't, returns the stored actor.
    */
+  async #readCurrent(id: string): Promise<{ actor?: PersistedActor; isAwake?: boolean }> {
+    const actor = (await this.#store.latest()).actors.get(id);
+    if (!actor || !this.#needsWake(actor)) return { actor };
+    const isAwake = await this.#owner.execute({ type: 'wake', id }).then(
+      () => true,
+      () => false,
+    );
+    return { actor: (await this.#store.latest()).actors.get(id) ?? actor, isAwake };
+  }
+
   #needsWake(actor: PersistedActor): boolean {
     const { name, machine, module } = this.#settings;
     const now = this.#store.now();
     const { dueAt = Infinity, status, text } = actor;
     const charts = this.#store.state?.charts;
-    const isCurrentVersion =
-      !charts || isCurrentMachineVersion(charts, serializeMachineVersion(machine, module));
-    if (
-      isCurrentVersion &&
-      actor.waits === undefined &&
-      needsEagerMigration(actor, { name, machine, module, charts })
-    )
+    if (status !== 'active') return false;
+    // A new owner serves reads before it has registered its machine version.
+    if (charts && !isCurrentMachineVersion(charts, serializeMachineVersion(machine, module)))
       return true;
-    if (status !== 'active' || dueAt > now) return false;
+    if (needsEagerMigration(actor, { name, machine, module, charts })) return true;
+    if (dueAt > now) return false;
     return deserializeActorState(machine, text).timers.some(({ at }) => at <= now);
   }
 }
