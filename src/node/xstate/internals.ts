@@ -4,7 +4,6 @@ import type {
   AnyActorLogic,
   AnyActorRef,
   AnyActorScope,
-  AnyEventObject,
   AnyMachineSnapshot,
   AnyStateMachine,
   AnyStateNode,
@@ -13,9 +12,8 @@ import type {
 } from 'xstate';
 
 /*
- * Access to undocumented XState 5 internals. The fast interpreter has its own set in
- * `node/interpreter/xstate.ts`. To test another XState release, run `npm run test:xstate --
- * latest`.
+ * This directory is the only place that may use XState's private members, which `npm run lint`
+ * enforces. To test another XState release, run `npm run test:xstate -- latest`.
  */
 
 /** Returns whether actor logic is a state machine, from any copy of XState. */
@@ -102,35 +100,16 @@ export function isPromiseLogic(logic: AnyActorLogic): boolean {
   let result = false;
   try {
     const event = { type: 'xstate.promise.resolve' };
-    result = logic.transition({ status: 'active' }, event, { self: {} } as never).status === 'done';
+    result =
+      logic.transition({ status: 'active' }, event, { self: {} } as AnyActorScope).status ===
+      'done';
   } catch {} // other kinds of logic can throw on these stub arguments
   promiseLogicCache.set(logic, result);
   return result;
 }
 
-/** An actor, including its private fields. */
-export interface ActorInternals extends Omit<AnyActor, 'system' | 'options' | '_parent'> {
-  system: SystemInternals;
-  options: { id?: string };
-  _parent?: ActorInternals;
-  _actorScope: AnyActorScope;
-  _processingStatus: number;
-  _snapshot: ReturnType<AnyActor['getSnapshot']>;
-  _syncSnapshot?: boolean;
-  _send(event: AnyEventObject): void;
-}
-
-/** The `_processingStatus` of an actor that has started and hasn't stopped. */
-export const STATUS_RUNNING = 1;
-
-/** The `_processingStatus` of an actor that has stopped. */
-export const STATUS_STOPPED = 2;
-
-/** The private methods of an actor system. */
+/** An actor system's scheduler, and the private methods with which it tracks running actors. */
 export interface SystemInternals extends Pick<ActorSystem<never>, 'scheduler'> {
-  _relay(source: ActorInternals | undefined, target: ActorInternals, event: AnyEventObject): void;
-  /** Called for each new actor before it has a snapshot, and for each of the actor's events. */
-  _sendInspectionEvent(event: { actorRef?: ActorInternals }): void;
   _register?(sessionId: string, actor: AnyActorRef): string;
   _unregister?(actor: AnyActorRef): void;
 }
@@ -146,7 +125,7 @@ export function watchActors(
   onStart: (actor: AnyActorRef) => void,
   onEnd: (actor: AnyActorRef) => void,
 ): void {
-  const system = root.system as unknown as SystemInternals;
+  const system = root.system as SystemInternals;
   const { _register: register, _unregister: unregister } = system;
   if (!register || !unregister) {
     watchByInspection(root, onStart, onEnd);
@@ -190,47 +169,4 @@ function watchByInspection(
   root.system.inspect((event) => {
     if (event.type === '@xstate.actor') watch(event.actorRef as AnyActorRef);
   });
-}
-
-/** A synthetic transition that isn't defined in the machine. */
-export interface ForcedTransition {
-  source: AnyStateNode;
-  target?: readonly AnyStateNode[];
-  actions: readonly unknown[];
-  /** Whether to skip the entry and exit actions of the target states. */
-  isQuiet?: boolean;
-}
-
-/**
- * Forces a running machine to take synthetic transitions, followed by any enabled eventless
- * transitions.
- */
-export function forceTransitions(
-  actor: ActorInternals,
-  transitions: readonly ForcedTransition[],
-): void {
-  const type = 'maelstate.enter';
-  const { machine } = actor.getSnapshot() as AnyMachineSnapshot;
-  const { getTransitionData: select } = machine;
-  const forced = transitions.map((transition) => ({
-    reenter: false,
-    eventType: type,
-    ...transition,
-  }));
-  const silencedNodes = transitions.flatMap(({ isQuiet, target = [] }) => (isQuiet ? target : []));
-  const actions = silencedNodes.map(({ entry, exit }) => ({ entry, exit }));
-  const { system } = actor;
-  const { _sendInspectionEvent: inspect } = system;
-  machine.getTransitionData = (snapshot, event) =>
-    event.type === type ? (forced as never) : select.call(machine, snapshot, event);
-  for (const node of silencedNodes) Object.assign(node, { entry: [], exit: [] });
-  // Copying the event makes the system look inspected, which bypasses `fast`.
-  system._sendInspectionEvent = (event) => inspect({ ...event });
-  try {
-    actor._send({ type });
-  } finally {
-    machine.getTransitionData = select;
-    silencedNodes.forEach((node, index) => Object.assign(node, actions[index]));
-    system._sendInspectionEvent = inspect;
-  }
 }

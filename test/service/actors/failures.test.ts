@@ -136,7 +136,7 @@ test('overdue timers fire before interrupted promises restart', async () => {
 
 test('a stopped actor is deleted after the configured retention period', async () => {
   const { fixture } = createShop();
-  fixture.endedKeptMs = 100;
+  fixture.retentionMs = 100;
   fixture.restart();
   await fixture.start('42');
   await fixture.end('42');

@@ -41,7 +41,7 @@ export class ActorHostFixture {
   readonly changes: PersistedChange[] = [];
   machine: AnyStateMachine;
   module: MachineModule;
-  endedKeptMs: number | undefined;
+  retentionMs: number | undefined;
   folder: string | undefined;
   callMetrics: PromiseMetrics | undefined;
   host!: ActorHost;
@@ -112,7 +112,7 @@ export class ActorHostFixture {
       name: this.machine.id,
       machine: this.machine,
       module: this.module,
-      endedKeptMs: this.endedKeptMs,
+      retentionMs: this.retentionMs,
       folder: this.folder,
       callMetrics: this.callMetrics,
       state: () => this.#state,

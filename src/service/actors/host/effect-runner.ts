@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import TinyQueue from 'tinyqueue';
 import type { Limit } from '../machine-module.ts';
 import { runWithErrorBoundary } from '../../../node/runtime/error-boundary.ts';
+import { type AsyncContext, captureContext } from '../system/effects/async-context.ts';
 import type { SideEffect } from '../system/side-effects.ts';
 import { PromiseMetrics } from './promise-metrics.ts';
 import type { HostEnvironment } from './host-environment.ts';
@@ -27,7 +28,7 @@ export class EffectRunner {
    * Queued promises by key. `#queues` orders them by due time for each name, and may still contain
    * canceled entries.
    */
-  readonly #waiting = new Map<string, SideEffect>();
+  readonly #waiting = new Map<string, { effect: SideEffect; context: AsyncContext }>();
   readonly #queues = new Map<string, TinyQueue<SideEffect>>();
   #hasStopped = false;
 
@@ -46,7 +47,7 @@ export class EffectRunner {
       this.#queues.get(name) ?? new TinyQueue<SideEffect>([], (a, b) => a.dueAt - b.dueAt);
     this.#queues.set(name, queue);
     queue.push(effect);
-    this.#waiting.set(key, effect);
+    this.#waiting.set(key, { effect, context: captureContext() });
     this.#metrics.getCounters(name).waiting++;
   }
 
@@ -81,7 +82,7 @@ export class EffectRunner {
     const waiting = this.#waiting.get(key);
     if (waiting) {
       this.#waiting.delete(key);
-      this.#metrics.getCounters(waiting.name).waiting--;
+      this.#metrics.getCounters(waiting.effect.name).waiting--;
     }
     const effect = this.#running.get(key);
     if (!effect) return;
@@ -132,10 +133,12 @@ export class EffectRunner {
     while (!this.#hasStopped) {
       const next = queue?.pop();
       if (!next) return;
-      if (this.#waiting.get(next.key) !== next) continue;
+      const waiting = this.#waiting.get(next.key);
+      if (waiting?.effect !== next) continue;
       this.#waiting.delete(next.key);
       this.#metrics.getCounters(name).waiting--;
-      return this.#start(next);
+      // The promise that freed the slot may belong to another request.
+      return waiting.context.runInAsyncScope(() => this.#start(next));
     }
   }
 }

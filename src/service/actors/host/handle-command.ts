@@ -51,9 +51,9 @@ export async function handleActorCommand(
     const warning = !actor && checkCreateByEvent(machine, command, getCreateOn(module));
     if (warning) logRateLimited(environment, id, warning, 'warning');
     const event = decodePayload(command) as AnyEventObject;
-    const stepInput = { at: now(), event, key: command.key };
+    const { key } = command;
     let taken = false;
-    const snapshot = await runStep((system) => (taken = system.handle(stepInput)));
+    const snapshot = await runStep((system) => (taken = system.handle({ at: now(), event, key })));
     return { taken, ...toActorView(machine, snapshot) };
   }
   if (!actor) throw createActorNotFoundError(id);

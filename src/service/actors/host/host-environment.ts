@@ -54,6 +54,8 @@ export interface HostEnvironment {
   /** The named exports of the machine module. */
   module?: MachineModule;
   /** Retention period for finished actors. Defaults to 24 hours. */
+  retentionMs?: number | undefined;
+  /** @deprecated Use `retentionMs`. */
   endedKeptMs?: number | undefined;
   /** The node's data directory, if it has one. */
   folder?: string | undefined;

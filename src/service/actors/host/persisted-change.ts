@@ -1,5 +1,6 @@
 import type { AnyStateMachine } from 'xstate';
 import { getBehaviorDigest } from '../history/behavior-digest.ts';
+import { maskRecordedErrors } from '../history/mask-errors.ts';
 import { redactProperties } from '../history/redact.ts';
 import { toDisplayJson } from '../queries/actor-view.ts';
 import type { ActorSystem } from '../system/actor-system.ts';
@@ -24,7 +25,14 @@ export function buildPersistedChange(
   id: string,
   system: ActorSystem,
   before: PersistedActor | undefined,
-  { machine, module, endedKeptMs = DAY_MS, now, state }: HostEnvironment,
+  {
+    machine,
+    module,
+    endedKeptMs,
+    retentionMs = endedKeptMs ?? DAY_MS,
+    now,
+    state,
+  }: HostEnvironment,
 ): PersistedChange & { actor: PersistedActor } {
   const timestamp = now();
   const baseVersion = Math.max(timestamp, state().lastGone ?? 0);
@@ -38,14 +46,19 @@ export function buildPersistedChange(
     chart,
     ...system.serialize(chart !== undefined),
   };
+  const redactedNames = getRedactedNames(module);
+  actor.text = maskRecordedErrors(actor.text, redactedNames);
   if (actor.status === 'error') actor.before = before?.before ?? before;
-  else if (actor.status !== 'active') actor.goesAt = before?.goesAt ?? timestamp + endedKeptMs;
-  const [happened, emitted] = [system.happened.splice(0), system.emitted.splice(0)];
+  else if (actor.status !== 'active') actor.goesAt = before?.goesAt ?? timestamp + retentionMs;
+  const [happened, emitted] = [system.historyEvents.splice(0), system.emitted.splice(0)];
   return {
     id,
     actor,
     ...(happened.length > 0 && {
-      happened: serializeHistoryEvents(machine, happened, getRedactedNames(module)),
+      happened: maskRecordedErrors(
+        serializeHistoryEvents(machine, happened, redactedNames),
+        redactedNames,
+      ),
     }),
     emitted: emitted.length > 0 ? toDisplayJson(emitted) : undefined,
   };

@@ -1,3 +1,4 @@
+import type { TimerContexts } from '../system/timer-scheduler.ts';
 import type { HostEnvironment } from './host-environment.ts';
 
 /** Maximum number of actors to wake in one batch. Client requests are served between batches. */
@@ -13,7 +14,8 @@ export const MAX_TIMER_DELAY_MS = 2 ** 31 - 1;
 export class WakeupScheduler {
   readonly #environment: Pick<HostEnvironment, 'clock' | 'now'>;
   readonly #wake: (id: string) => Promise<unknown>;
-  readonly #timers = new Map<string, { at: number; timer: unknown }>();
+  /** An entry whose timer has fired has no `at`, and stays until the actor has been woken. */
+  readonly #timers = new Map<string, { at?: number; timer: unknown; contexts?: TimerContexts }>();
   #dueIds: string[] = [];
 
   constructor(
@@ -27,16 +29,24 @@ export class WakeupScheduler {
   /**
    * Schedules an actor's wakeup, replacing any previous one. If `at` is omitted, cancels the
    * wakeup.
+   *
+   * @param contexts They are kept here because they must outlast the actor's cached system.
    */
-  set(id: string, at?: number): void {
+  set(id: string, at?: number, contexts?: TimerContexts): void {
     const { clock, now } = this.#environment;
     const existing = this.#timers.get(id);
-    if (existing?.at === at) return;
+    if (existing) existing.contexts = contexts ?? existing.contexts;
+    if (!existing ? at === undefined : at !== undefined && existing.at === at) return;
     clock.clearTimeout(existing?.timer);
     this.#timers.delete(id);
     if (at === undefined) return;
     const delay = Math.min(Math.max(0, Math.ceil(at - now())), MAX_TIMER_DELAY_MS);
-    this.#timers.set(id, { at, timer: clock.setTimeout(() => void this.#onTimer(id), delay) });
+    const timer = clock.setTimeout(() => void this.#onTimer(id), delay);
+    this.#timers.set(id, { at, timer, contexts: contexts ?? existing?.contexts });
+  }
+
+  getContexts(id: string): TimerContexts | undefined {
+    return this.#timers.get(id)?.contexts;
   }
 
   clear(): void {
@@ -45,12 +55,14 @@ export class WakeupScheduler {
 
   /** Queues a due actor, and wakes the queued actors in batches unless that is already in progress. */
   async #onTimer(id: string): Promise<void> {
-    this.#timers.delete(id);
+    const fired = this.#timers.get(id);
+    if (fired) fired.at = undefined;
     if (this.#dueIds.push(id) > 1) return;
     while (this.#dueIds.length > 0) {
       const batch = this.#dueIds.slice(0, WAKEUP_BATCH_SIZE);
       await Promise.all(batch.map(this.#wake));
-      this.#dueIds.splice(0, batch.length);
+      for (const woken of this.#dueIds.splice(0, batch.length))
+        if (this.#timers.get(woken)?.at === undefined) this.#timers.delete(woken);
     }
   }
 }

@@ -7,6 +7,7 @@ import {
   type SystemInput,
   type PersistedActor,
 } from '../system/persisted-actor.ts';
+import { createInertHost } from '../system/side-effects.ts';
 import { listStatePaths } from '../../../node/statechart/state-value.ts';
 import { getStateNodesById } from '../../../node/xstate/internals.ts';
 import { toDisplayJson, toActorView } from './actor-view.ts';
@@ -31,24 +32,12 @@ export function auditActor(
   }
   const [first, ...laterEntries] = journal as [SystemInput, ...SystemInput[]];
   const reached = new Set<string>();
-  // Replay in memory, without running timers, promises, or actions.
-  const noop = () => {};
-  const calls = { begin: noop, run: async () => {}, end: noop };
-  const inertEnvironment = {
-    id,
-    name: machine.id,
-    machine,
-    works: new Map(),
-    calls,
-    send: noop,
-    log: noop,
-  };
-  const system = ActorSystem.create(inertEnvironment, first, true);
+  const system = ActorSystem.create(createInertHost(id, machine), first, true);
   const recordActiveStates = () =>
     listStatePaths(system.snapshot.value).forEach((name) => reached.add(name));
   recordActiveStates();
   for (const entry of laterEntries) {
-    system.handle(entry);
+    system.replay(entry);
     recordActiveStates();
     for (const timer of entry.due ?? []) reached.add(timer.id);
   }

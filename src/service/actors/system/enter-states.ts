@@ -1,5 +1,6 @@
 import { type AnyMachineSnapshot, type AnyStateNode, raise, spawnChild } from 'xstate';
-import { forceTransitions } from '../../../node/xstate/internals.ts';
+import { forceTransitions } from '../../../node/xstate/force-transitions.ts';
+import { getActiveStateNodes } from '../../../node/xstate/internals.ts';
 import type { SystemActor } from './system-actor.ts';
 
 /**
@@ -19,7 +20,7 @@ export interface PendingStateEntry {
  */
 export function enterStates(actor: SystemActor, { enteredStates, done }: PendingStateEntry): void {
   const snapshot = actor.getSnapshot() as AnyMachineSnapshot;
-  const nodes = snapshot._nodes.toSorted((a, b) => a.order - b.order);
+  const nodes = getActiveStateNodes(snapshot).toSorted((a, b) => a.order - b.order);
   const isEntered = (node: AnyStateNode) => enteredStates.has(node.path.join('.'));
   const containsEnteredState = (node: AnyStateNode) =>
     nodes.some(
@@ -42,25 +43,14 @@ export function enterStates(actor: SystemActor, { enteredStates, done }: Pending
     .filter(({ path, parent }) => parent && done.includes(path.join('.')))
     .map((node) => raiseDoneEvent(node, nodes));
   const finalNode = done.includes('') ? nodes.findLast(({ type }) => type === 'final') : undefined;
-  snapshot._nodes = [...active];
-  forceTransitions(actor, [
+  const transitions = [
     { source: snapshot.machine.root, actions: [...entryActions, ...doneActions] },
     ...Array.from(entered, (node) => {
       const parent = node.parent as AnyStateNode;
       return { source: parent, target: [node], actions: parent.initial.actions };
     }),
-    // Reenter the top-level final state without its entry actions, so that the actor finishes.
-    ...(finalNode
-      ? [
-          {
-            source: finalNode.parent as AnyStateNode,
-            target: [finalNode],
-            actions: [],
-            isQuiet: true,
-          },
-        ]
-      : []),
-  ]);
+  ];
+  forceTransitions(actor, [...active], transitions, finalNode);
 }
 
 /** Returns the entry actions of a state, plus actions that start its invocations. */

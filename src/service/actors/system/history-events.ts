@@ -1,4 +1,5 @@
 import type { AnyEventObject } from 'xstate';
+import { getParentActor } from '../../../node/xstate/internals.ts';
 import type { SystemInput } from './persisted-actor.ts';
 import type { SystemActor } from './system-actor.ts';
 
@@ -48,7 +49,7 @@ export function toTimerHistoryEvent(
   if (!receiver) return { type: TIMER_FIRED };
   return {
     ...event,
-    ...(receiver._parent && { [CHILD_ID_KEY]: receiver.id }),
+    ...(getParentActor(receiver) && { [CHILD_ID_KEY]: receiver.id }),
     ...(!event.type.startsWith('xstate.') && { [DELAYED_KEY]: true }),
   };
 }
@@ -63,9 +64,10 @@ export function toHistoryEvents(
   receiver: SystemActor | undefined,
 ): ActorHistoryEvent[] {
   if (!event || !receiver) return [{ type: 'xstate.init', ...(input !== undefined && { input }) }];
-  const { id, _parent: parent } = receiver;
+  const { id } = receiver;
+  const parent = getParentActor(receiver);
   if (!parent) return [event];
   const parentEvent = parentEventBuilders[event.type]?.(id, event);
   if (!parentEvent) return [{ ...event, [CHILD_ID_KEY]: id }];
-  return [parent._parent ? { ...parentEvent, [CHILD_ID_KEY]: parent.id } : parentEvent];
+  return [getParentActor(parent) ? { ...parentEvent, [CHILD_ID_KEY]: parent.id } : parentEvent];
 }

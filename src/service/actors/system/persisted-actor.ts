@@ -1,5 +1,5 @@
 import {
-  Actor,
+  type AnyActor,
   type AnyEventObject,
   type AnyMachineSnapshot,
   type AnyStateMachine,
@@ -7,9 +7,17 @@ import {
   type StateValue,
 } from 'xstate';
 import {
-  isStateMachine,
+  attachStoppedActor,
+  createStoppedActor,
+  getCurrentSnapshot,
+  hasActorMembers,
+  isStopped,
+  syncsSnapshot,
+} from '../../../node/xstate/actor-internals.ts';
+import {
+  getParentActor,
   getStateNodesById,
-  STATUS_STOPPED,
+  isStateMachine,
 } from '../../../node/xstate/internals.ts';
 import { encodeTaggedJson, pack, decodeTaggedJson, unpack } from '../serialization.ts';
 import { isPlainObject, ValueError } from '../values/properties.ts';
@@ -83,7 +91,7 @@ export interface PersistedSystem {
    * Stopped actors that are still referenced, by `sessionId`. `serializeActorState` fills this map
    * while it encodes the other fields, so the map is encoded last.
    */
-  ended?: Map<string, { parent?: string | undefined; snapshot: SystemActor['_snapshot'] }>;
+  ended?: Map<string, { parent?: string | undefined; snapshot: unknown }>;
 }
 
 /** A pending delayed transition, delayed `raise`, or delayed `sendTo`. */
@@ -132,6 +140,7 @@ export interface SystemInput {
   due?: readonly Timer[];
 }
 
+type StoredSystem = PersistedSystem & { snapshot: PersistedActorSnapshot };
 type Reference = Pick<SystemActor, 'id' | 'sessionId'>;
 type PersistedHistoryValue = Record<string, { id: string }[]>;
 type MachineSnapshotFields = Parameters<AnyStateMachine['resolveState']>[0];
@@ -139,7 +148,7 @@ type MachineSnapshotFields = Parameters<AnyStateMachine['resolveState']>[0];
 /** Returns whether a value is an XState actor, including a placeholder for a stopped actor. */
 export function isActor(value: unknown): value is SystemActor {
   if (typeof value !== 'object' || value === null) return false;
-  return '_parent' in value && 'sessionId' in value && !isPlainObject(value);
+  return hasActorMembers(value) && !isPlainObject(value);
 }
 
 /**
@@ -181,7 +190,7 @@ export function serializeActorState(
   const bestEffort = new Set<unknown>([tasks, journal, ...findFinishedEffects(snapshot)]);
   const reduceActor = (part: unknown) => {
     if (!isActor(part)) return false;
-    if (part.isPromise) bestEffort.add(part._snapshot);
+    if (part.isPromise) bestEffort.add(getCurrentSnapshot(part));
     return createReference(part, ended);
   };
   try {
@@ -220,10 +229,10 @@ function* findFinishedEffects(
  *   so this also works while the map is being encoded.
  */
 function createReference(actor: SystemActor, ended: PersistedSystem['ended']): Reference {
-  const { id, sessionId, _parent: parent, _snapshot: snapshot } = actor;
-  const isStopped = actor._processingStatus === STATUS_STOPPED && snapshot !== undefined;
-  if (isStopped && !ended?.has(sessionId))
-    ended?.set(sessionId, { parent: parent?.sessionId, snapshot });
+  const { id, sessionId } = actor;
+  const snapshot = getCurrentSnapshot(actor);
+  if (isStopped(actor) && snapshot !== undefined && !ended?.has(sessionId))
+    ended?.set(sessionId, { parent: getParentActor(actor)?.sessionId, snapshot });
   return { id, sessionId };
 }
 
@@ -269,10 +278,11 @@ export function deserializeActorState(
   text: string,
   actors?: ReadonlyMap<string, SystemActor>,
   migratePath = (configPath: string): string => configPath,
-): PersistedSystem & { snapshot: PersistedActorSnapshot } {
+): StoredSystem {
   if (text.startsWith('{')) return JSON.parse(text);
-  if (text.startsWith(TAGGED_JSON_PREFIX)) return decodeTaggedJson(JSON.parse(text)) as never;
-  const references = new Map<string, SystemActor>();
+  if (text.startsWith(TAGGED_JSON_PREFIX))
+    return decodeTaggedJson(JSON.parse(text)) as StoredSystem;
+  const references = new Map<string, AnyActor>();
   const revivers = {
     Actor: ({ id, sessionId }: Reference) => {
       const actor =
@@ -289,29 +299,15 @@ export function deserializeActorState(
     Snapshot: ({ of = machine, ...fields }: { of?: AnyStateMachine } & MachineSnapshotFields) =>
       of.resolveState({ ...fields, historyValue: restoreHistoryValue(of, fields.historyValue) }),
   };
-  const system: PersistedSystem & { snapshot: PersistedActorSnapshot } = unpack(text, revivers);
+  const system: StoredSystem = unpack(text, revivers);
   const [root] = actors?.values() ?? [];
   for (const [sessionId, actor] of references) {
     if (actors?.has(sessionId)) continue;
     const { parent = '', snapshot } = system.ended?.get(sessionId) ?? {};
-    if (snapshot) actor._snapshot = snapshot;
-    actor._parent = actors?.get(parent) ?? references.get(parent) ?? root;
+    attachStoppedActor(actor, actors?.get(parent) ?? references.get(parent) ?? root, snapshot);
     if (root) actor.system = root.system;
   }
   return system;
-}
-
-/**
- * Creates a placeholder for a stopped actor. It supports `getSnapshot()` and can be stopped again.
- */
-function createStoppedActor(id: string, sessionId: string): SystemActor {
-  return Object.assign(Object.create(Actor.prototype), {
-    id,
-    sessionId,
-    _parent: undefined,
-    _processingStatus: STATUS_STOPPED,
-    _snapshot: { status: 'stopped', output: undefined, error: undefined },
-  });
 }
 
 /**
@@ -327,7 +323,7 @@ export function getPersistedActorSnapshot(actor: SystemActor): PersistedActorSna
       began,
     });
   }
-  const snapshot = actor.getSnapshot();
+  const snapshot = getCurrentSnapshot(actor);
   const { status, value, context, output, error } = snapshot;
   const historyValue = persistHistoryValue(snapshot);
   const children = mapEntries(getChildActors(actor), (child, id) => {
@@ -337,7 +333,8 @@ export function getPersistedActorSnapshot(actor: SystemActor): PersistedActorSna
         states.flatMap(({ invoke }) => invoke).find((invocation) => invocation.id === id) ?? {};
       throw new Error(`Actor "${src}" has no implementation. Add it to setup({ actors }).`);
     }
-    const { src, systemId, _syncSnapshot: syncSnapshot } = child;
+    const { src, systemId } = child;
+    const syncSnapshot = syncsSnapshot(child);
     const childSnapshot = {
       ...getPersistedActorSnapshot(child),
       ...(child.id !== id && { id: child.id }),

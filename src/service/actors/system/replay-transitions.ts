@@ -1,11 +1,14 @@
 import {
   type AnyEventObject,
+  type AnyMachineSnapshot,
   type AnyStateMachine,
   type AnyTransitionDefinition,
   createActor,
+  type Snapshot,
 } from 'xstate';
+import { getActorScope } from '../../../node/xstate/actor-internals.ts';
 import { getMicrostepTransitions } from '../../../node/xstate/internals.ts';
-import type { SystemActor, PersistedActorSnapshot } from './system-actor.ts';
+import type { PersistedActorSnapshot } from './system-actor.ts';
 
 /**
  * Replays events from a snapshot and returns the transitions taken, including eventless
@@ -19,21 +22,20 @@ export function replayTransitions(
   const taken: AnyTransitionDefinition[] = [];
   const snapshot = { ...before, children: {} };
   const actor = createActor(machine, {
-    snapshot: snapshot as never,
+    snapshot: snapshot as PersistedActorSnapshot & Snapshot<unknown>,
     inspect: (inspectionEvent) => {
       taken.push(...getMicrostepTransitions(inspectionEvent));
     },
   });
   const noop = () => {};
-  const { _actorScope: scope } = actor as unknown as SystemActor;
   const inert = {
-    ...scope,
+    ...getActorScope(actor),
     actionExecutor: noop,
     defer: noop,
     emit: noop,
     logger: noop,
   };
-  let current = actor.getSnapshot();
-  for (const event of events) current = machine.transition(current as never, event, inert as never);
+  let current: AnyMachineSnapshot = actor.getSnapshot();
+  for (const event of events) current = machine.transition(current, event, inert);
   return taken;
 }

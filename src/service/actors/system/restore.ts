@@ -1,3 +1,4 @@
+import { getCurrentSnapshot } from '../../../node/xstate/actor-internals.ts';
 import { getErrorMessage } from './side-effects.ts';
 import { getChildActors, type SystemActor, type PersistedActorSnapshot } from './system-actor.ts';
 
@@ -7,12 +8,28 @@ import { getChildActors, type SystemActor, type PersistedActorSnapshot } from '.
  */
 export class MigrationBlockedError extends Error {}
 
-/** Returns an actor and all of its descendants as `[sessionId, actor]` pairs. */
-export function flattenActorTree(actor: SystemActor): [string, SystemActor][] {
-  const actors: [string, SystemActor][] = [[actor.sessionId, actor]];
-  for (const child of getChildActors(actor).values())
-    if (child) actors.push(...flattenActorTree(child));
+/** Returns an actor and all of its descendants by `sessionId`, parents first. */
+export function flattenActorTree(
+  actor: SystemActor,
+  actors = new Map<string, SystemActor>(),
+): Map<string, SystemActor> {
+  actors.set(actor.sessionId, actor);
+  for (const child of getChildActors(actor).values()) if (child) flattenActorTree(child, actors);
   return actors;
+}
+
+/**
+ * Returns the copy of a snapshot that XState restores. Its machine contexts are empty, so that
+ * XState doesn't search them for actor refs. A finished child has no `systemId`, because a running
+ * actor may have taken it.
+ */
+export function toRestorableSnapshot(snapshot: PersistedActorSnapshot): PersistedActorSnapshot {
+  if (snapshot.value === undefined) return snapshot;
+  const children = Object.entries(snapshot.children ?? {}).map(([id, child]) => {
+    const systemId = child.snapshot.status === 'active' ? child.systemId : undefined;
+    return [id, { ...child, systemId, snapshot: toRestorableSnapshot(child.snapshot) }];
+  });
+  return { ...snapshot, context: {}, children: Object.fromEntries(children) };
 }
 
 /**
@@ -27,7 +44,7 @@ export function restoreActorRefs(
   name = '',
 ): void {
   const { status, context, input, children } = persistedSnapshot;
-  const snapshot = actor?.getSnapshot() ?? { status: 'error' };
+  const snapshot = actor ? getCurrentSnapshot(actor) : { status: 'error' };
   if (status === 'active' && snapshot.status === 'error') {
     const reason = actor ? `: ${getErrorMessage(snapshot.error)}` : '';
     throw new MigrationBlockedError(

@@ -2,6 +2,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { type AnyActorRef, SimulatedClock } from 'xstate';
 import { IsolatedActor } from '../../../../src/node/interpreter/fast.ts';
 import { ActorSystem } from '../../../../src/service/actors/system/actor-system.ts';
+import { createInertHost } from '../../../../src/service/actors/system/side-effects.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 import {
   type Step,
@@ -71,7 +72,7 @@ async function runHosted({ machine, steps }: FeatureExample, isKilled: boolean):
   const snapshots: object[] = [];
   const logic = machine((text) => notes.push(text));
   const fixture = new ActorHostFixture(logic);
-  const environment = { id: '42', machine: logic, works: new Map() };
+  const environment = createInertHost('42', logic);
   jest.spyOn(Date, 'now').mockImplementation(() => fixture.now);
   await fixture.start('42');
   for (const step of steps) {
@@ -79,7 +80,7 @@ async function runHosted({ machine, steps }: FeatureExample, isKilled: boolean):
     await flushPromises();
     if (isDelay(step)) await fixture.pass(step as number);
     else await fixture.send('42', step as never);
-    const system = ActorSystem.restore(environment as never, fixture.disk.get('42')!);
+    const system = ActorSystem.restore(environment, fixture.disk.get('42')!);
     snapshots.push(summarizeSnapshot(system.snapshot));
   }
   // Plain XState throws the error instead of logging it.

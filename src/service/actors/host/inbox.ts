@@ -1,0 +1,91 @@
+import { type AsyncContext, captureContext } from '../system/effects/async-context.ts';
+import type { EffectEvent } from '../system/side-effects.ts';
+
+/** The input of one step: an event from a side effect, the actions that have finished, or both. */
+interface InboxStep {
+  effectEvent?: EffectEvent;
+  /** The async context in which the event was sent. */
+  context?: AsyncContext;
+  completedTasks: string[];
+}
+
+/** What an actor's side effects reported and the actor must process before its next operation. */
+export class Inbox {
+  #steps: InboxStep[] = [];
+
+  get isEmpty(): boolean {
+    return this.#steps.length === 0;
+  }
+
+  addEvent(effectEvent: EffectEvent): void {
+    const last = this.#steps.at(-1);
+    const context = captureContext();
+    if (last && !last.effectEvent) Object.assign(last, { effectEvent, context });
+    else this.#steps.push({ effectEvent, context, completedTasks: [] });
+  }
+
+  addCompletedTask(task: string): void {
+    const last = this.#steps.at(-1);
+    if (last) last.completedTasks.push(task);
+    else this.#steps.push({ completedTasks: [task] });
+  }
+
+  takeStep(): InboxStep {
+    return this.#steps.shift() as InboxStep;
+  }
+
+  /** Moves all steps to a new inbox. */
+  takeAll(): Inbox {
+    const rest = new Inbox();
+    rest.#steps = this.#steps.splice(0);
+    return rest;
+  }
+}
+
+/**
+ * Decides which inbox gets what a side effect reports.
+ *
+ * XState processes an event before `send` returns. So an event that is sent while the effects of a
+ * commit are starting joins the turn of that commit. An event that is sent later, such as from a
+ * timer, waits behind the operations that are already queued.
+ */
+export class InboxRouter {
+  /** The inbox that takes an actor's events until the running synchronous code ends, by actor ID. */
+  readonly #open = new Map<string, Inbox>();
+  /** Queues a turn for an inbox. */
+  readonly enqueue: (id: string, inbox: Inbox) => void;
+
+  constructor(enqueue: (id: string, inbox: Inbox) => void) {
+    this.enqueue = enqueue;
+  }
+
+  /** Calls `run`, and adds everything that it reports for this actor to `inbox`. */
+  collect(id: string, inbox: Inbox, run: () => void): void {
+    this.#open.set(id, inbox);
+    try {
+      run();
+    } finally {
+      this.#open.delete(id);
+    }
+  }
+
+  addEvent(id: string, effectEvent: EffectEvent): void {
+    // Each promise settles in a microtask of its own.
+    if (effectEvent.event.type.startsWith('xstate.promise.')) this.#open.delete(id);
+    this.#add(id, (inbox) => inbox.addEvent(effectEvent));
+  }
+
+  addCompletedTask(id: string, task: string): void {
+    this.#add(id, (inbox) => inbox.addCompletedTask(task));
+  }
+
+  #add(id: string, add: (inbox: Inbox) => void): void {
+    const open = this.#open.get(id);
+    if (open) return add(open);
+    const inbox = new Inbox();
+    add(inbox);
+    this.#open.set(id, inbox);
+    void Promise.resolve().then(() => this.#open.get(id) === inbox && this.#open.delete(id));
+    this.enqueue(id, inbox);
+  }
+}

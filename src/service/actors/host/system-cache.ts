@@ -1,0 +1,255 @@
+import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
+import { isRpcError } from '../../../node/api/rpc-error.ts';
+import { isStateMachine } from '../../../node/xstate/internals.ts';
+import type { ActorCommand } from '../actor-requests.ts';
+import { assertWithinStateLimit, createNotOwnerError } from '../errors.ts';
+import { DeliverySequencer } from '../messaging/delivery.ts';
+import type { RejectionCommand } from '../messaging/receive.ts';
+import { migrateActor, prepareActorRetry, withInitialState } from '../migration/migrate.ts';
+import { decodePayload } from '../serialization.ts';
+import { ActorSystem } from '../system/actor-system.ts';
+import { type ContextRunner, deliveryContexts } from '../system/effects/async-context.ts';
+import { CommittedStateRegistry } from '../system/effects/committed-state.ts';
+import type { PersistedActor } from '../system/persisted-actor.ts';
+import {
+  ACTOR_FAILURE_EVENT,
+  type ActorSystemHost,
+  describeError,
+  getErrorMessage,
+} from '../system/side-effects.ts';
+import { parseStatePath, stringifyStateValue } from '../system/states.ts';
+import type { TimerContexts } from '../system/timer-scheduler.ts';
+import { EffectRunner } from './effect-runner.ts';
+import type { DeliveryUpdates, HostEnvironment, PersistedChange } from './host-environment.ts';
+import { type IdempotencyRecord, markAsUnhandled } from './idempotency.ts';
+import type { Inbox, InboxRouter } from './inbox.ts';
+import { buildPersistedChange, getDeletionTime } from './persisted-change.ts';
+import type { WakeupScheduler } from './wakeup-scheduler.ts';
+
+/** Maximum number of actor systems in memory. */
+const MAX_CACHED_ACTORS = 4000;
+
+/** Maps the event that settles a promise actor to the `result` label in metrics. */
+const PROMISE_RESULTS: Record<string, 'done' | 'error' | undefined> = {
+  'xstate.promise.resolve': 'done',
+  'xstate.promise.reject': 'error',
+  [ACTOR_FAILURE_EVENT]: 'error',
+};
+
+/** A command that the host executes in an actor's queue. */
+export type HostCommand = ActorCommand | RejectionCommand;
+
+/** What a step commits besides the actor. */
+export interface StepOptions {
+  /** The command being served, which may create the actor. If it makes the machine fail, nothing is written. */
+  command?: HostCommand;
+  /** The idempotency record. It and `deliveryUpdates` are written only if the update returns `true`. */
+  receipt?: Partial<PersistedChange> | undefined;
+  deliveryUpdates?: DeliveryUpdates | undefined;
+}
+
+/** The storage back end refused an actor's record for good, for example because of a constraint. */
+export class RejectedWriteError extends Error {}
+
+/**
+ * Holds the actor systems that are in memory, and their running side effects. A step takes a system
+ * with `load` and returns it with `commit`, so a step that fails leaves no trace.
+ */
+export class SystemCache {
+  /** The running actions, promises, callbacks, and observables of all actors. */
+  readonly invocations: ActorSystemHost['invocations'] = new Map();
+  hasStopped = false;
+  readonly #environment: HostEnvironment;
+  readonly #wakeups: WakeupScheduler;
+  readonly #inboxes: InboxRouter;
+  readonly #runInContext: ContextRunner;
+  readonly #effectRunner: EffectRunner;
+  readonly #committedStates = new CommittedStateRegistry();
+  readonly #sequencer = new DeliverySequencer();
+  /** By actor ID. The first entry is the least recently used. */
+  readonly #cache = new Map<string, ActorSystem>();
+
+  constructor(
+    environment: HostEnvironment,
+    wakeups: WakeupScheduler,
+    inboxes: InboxRouter,
+    runInContext: ContextRunner,
+  ) {
+    this.#environment = environment;
+    this.#wakeups = wakeups;
+    this.#inboxes = inboxes;
+    this.#runInContext = runInContext;
+    this.#effectRunner = new EffectRunner(environment);
+  }
+
+  stop(): void {
+    this.hasStopped = true;
+    this.#effectRunner.stop();
+    this.#runInContext(undefined, () => {
+      for (const invocation of this.invocations.values()) invocation({ type: 'xstate.stop' });
+    });
+  }
+
+  /** Takes the actor's system from the cache, restores it from the store, or creates it. */
+  load(id: string, command?: HostCommand): ActorSystem {
+    if (this.hasStopped) throw createNotOwnerError();
+    const environment = this.#environment;
+    const { name, machine, state, log } = environment;
+    const stored = state().actors.get(id);
+    const isRetried = command?.type === 'retry';
+    const cached = stored && this.#cache.get(id);
+    this.#cache.delete(id);
+    if (cached && !isRetried) return cached;
+    const host: ActorSystemHost = {
+      id,
+      name,
+      machine,
+      invocations: this.invocations,
+      effectRunner: this.#effectRunner,
+      committedStates: this.#committedStates,
+      runInContext: this.#runInContext,
+      send: (effectEvent) => {
+        const result = PROMISE_RESULTS[effectEvent.event.type];
+        if (result) this.#effectRunner.end(effectEvent.to, result);
+        this.#inboxes.addEvent(id, effectEvent);
+      },
+      completeTask: (task) => this.#inboxes.addCompletedTask(id, task),
+      log: (text, level) => log(`${id}: ${text}`, level),
+    };
+    if (!stored) return createSystem(host, environment, command);
+    if (isRetried) return restoreSystem(host, environment, stored, { isRetried });
+    // The effects that a restore starts don't belong to the request that happens to need the actor.
+    const timerContexts = this.#wakeups.getContexts(id);
+    return this.#runInContext(undefined, () =>
+      restoreSystem(host, environment, stored, { timerContexts }),
+    );
+  }
+
+  /** Commits a step, and then starts its side effects. */
+  async commit(
+    id: string,
+    inbox: Inbox,
+    system: ActorSystem,
+    wasApplied: boolean,
+    { command, receipt, deliveryUpdates }: StepOptions = {},
+  ): Promise<AnyMachineSnapshot> {
+    const { name, state, isFull, version, keep, now, log } = this.#environment;
+    const before = state().actors.get(id);
+    const mayArriveAgain = command?.type === 'send' && command.repeated_after_ms !== undefined;
+    const unhandledRecord =
+      mayArriveAgain && !wasApplied && receipt
+        ? markAsUnhandled(receipt as IdempotencyRecord, now())
+        : undefined;
+    const { snapshot } = system;
+    const isNewFailure = before?.status !== 'error' || command?.type === 'retry';
+    const hasFailed = snapshot.status === 'error' && isNewFailure;
+    // Nothing was written, so the command has no effect.
+    if (hasFailed && command) throw snapshot.error;
+    let actor = before;
+    if (system.hasChanged) {
+      const change = buildPersistedChange(id, system, before, this.#environment);
+      if (command && isFull?.()) assertWithinStateLimit(id, before, change.actor);
+      ({ actor } = change);
+      // Discard the outgoing events of a failed step. A retry resumes from the previous state and
+      // sends them again.
+      const sent = system.sent.splice(0);
+      if (sent.length > 0 && !hasFailed) {
+        const [events, sender] = [sent.map(({ event }) => event), { machine: name, id }];
+        change.sent = this.#sequencer.createDeliveries(events, sender, now(), command, version?.());
+        change.sent.forEach(({ key }, index) => deliveryContexts.set(key, sent[index]?.context));
+      }
+      await keep(
+        Object.assign(change, wasApplied && receipt),
+        unhandledRecord,
+        wasApplied ? deliveryUpdates : undefined,
+      ).catch((error: unknown) => {
+        throw isRpcError(error) ? error : new RejectedWriteError(getErrorMessage(error));
+      });
+    } else await keep(undefined, unhandledRecord);
+    if (hasFailed) {
+      const where = stringifyStateValue(snapshot.value);
+      log(
+        `${id}: Actor failed in state "${where}" and stays failed until you retry or delete it: ${describeError(snapshot.error)}`,
+        'error',
+      );
+    }
+    // `actor` is undefined if the event didn't create one.
+    if (actor && !this.hasStopped) this.#afterCommit(id, inbox, system, actor);
+    return snapshot;
+  }
+
+  /** Schedules the actor's next wakeup, caches the actor, and starts its side effects. */
+  #afterCommit(id: string, inbox: Inbox, system: ActorSystem, storedActor: PersistedActor): void {
+    const { machine, now, log } = this.#environment;
+    const effects = system.afterCommit(now());
+    const { dueAt } = system;
+    const contexts = dueAt === undefined ? undefined : system.timerContexts;
+    this.#wakeups.set(id, getDeletionTime(storedActor) ?? dueAt, contexts);
+    // If serialization lost information, don't cache. The next event then sees the stored form, as
+    // it would after a restart.
+    if (system.machine === machine && !system.isLossy) this.#cache.set(id, system);
+    if (this.#cache.size > MAX_CACHED_ACTORS)
+      this.#cache.delete(this.#cache.keys().next().value as string);
+    if (effects.length === 0) return;
+    this.#inboxes.collect(id, inbox, () => {
+      for (const { run, context } of effects) {
+        try {
+          this.#runInContext(context, run);
+        } catch (error) {
+          log(`${id}: Subscriber failed: ${getErrorMessage(error)}`, 'error');
+        }
+      }
+    });
+  }
+}
+
+/** Creates the system of a new actor. It counts as changed only if `command` is `start`. */
+function createSystem(
+  host: ActorSystemHost,
+  { machine, now }: HostEnvironment,
+  command: HostCommand | undefined,
+): ActorSystem {
+  const start = command?.type === 'start' ? command : undefined;
+  const system = ActorSystem.create(
+    { ...host, machine: getStartingMachine(machine, start?.at) },
+    { at: now(), input: start && decodePayload(start) },
+    start?.hasJournal,
+  );
+  system.hasChanged = start !== undefined;
+  return system;
+}
+
+/** Returns the machine for a new actor, adjusted to start in the packed state `at`, if any. */
+function getStartingMachine(machine: AnyStateMachine, at: string | undefined): AnyStateMachine {
+  if (at === undefined) return machine;
+  const { value, context } = decodePayload({ packed: at }) as AnyMachineSnapshot;
+  return withInitialState(machine, parseStatePath(value), context);
+}
+
+/**
+ * Restores the system of a stored actor, and migrates it if necessary.
+ *
+ * @throws MigrationBlockedError if the actor cannot run on this machine version
+ */
+function restoreSystem(
+  host: ActorSystemHost,
+  { name, machine, module, state, now }: HostEnvironment,
+  stored: PersistedActor,
+  { isRetried = false, timerContexts = undefined as TimerContexts | undefined },
+): ActorSystem {
+  const target = { name, machine, module, charts: state().charts };
+  const next = isRetried ? prepareActorRetry(stored, target) : migrateActor(stored, target);
+  const isUnchanged = !isStateMachine(next) && next.persistedActor === stored;
+  let system: ActorSystem;
+  if (isStateMachine(next)) system = ActorSystem.create({ ...host, machine: next }, { at: now() });
+  else {
+    system = ActorSystem.restore(host, next.persistedActor, isUnchanged ? timerContexts : []);
+    if (next.entering) system.enter(now(), next.entering);
+  }
+  if (isUnchanged) return system;
+  system.hasChanged = true;
+  // Record only this event in the history, even if a state was reentered.
+  const type = isRetried ? 'maelstate.retry' : 'maelstate.migrate';
+  system.historyEvents.splice(0, Infinity, { type });
+  return system;
+}

@@ -1,0 +1,204 @@
+import type { AnyMachineSnapshot } from 'xstate';
+import { isRpcError, type RpcError } from '../../../node/api/rpc-error.ts';
+import { MAX_STEPS } from '../system/actor-interceptor.ts';
+import type { ActorSystem } from '../system/actor-system.ts';
+import type { ContextRunner } from '../system/effects/async-context.ts';
+import { MigrationBlockedError } from '../system/restore.ts';
+import { type EffectEvent, getErrorMessage } from '../system/side-effects.ts';
+import type { ActorUpdate, HostEnvironment } from './host-environment.ts';
+import { Inbox, type InboxRouter } from './inbox.ts';
+import { logRateLimited } from './rate-limited-log.ts';
+import { RejectedWriteError, type StepOptions, type SystemCache } from './system-cache.ts';
+
+/** How many expired timers of one actor get a write of their own. The rest fire together. */
+const MAX_TIMER_STEPS = 100;
+
+/** The first and the longest delay before a step is repeated while storage is unavailable. */
+const MIN_RETRY_MS = 50;
+export const MAX_RETRY_MS = 1000;
+
+/** One operation's exclusive access to an actor. It lasts until `inbox` is empty. */
+export interface Turn {
+  id: string;
+  inbox: Inbox;
+  /** Whether the actor's interrupted effects have run and its expired timers have fired. */
+  hasCaughtUp: boolean;
+}
+
+/** Runs the steps of a turn in the order in which XState would process their events. */
+export class TurnRunner {
+  /** The error of each actor whose turn is waiting for storage to become available, by actor ID. */
+  readonly stalled = new Map<string, RpcError>();
+  readonly #environment: HostEnvironment;
+  readonly #systems: SystemCache;
+  readonly #inboxes: InboxRouter;
+  readonly #runInContext: ContextRunner;
+
+  constructor(
+    environment: HostEnvironment,
+    systems: SystemCache,
+    inboxes: InboxRouter,
+    runInContext: ContextRunner,
+  ) {
+    this.#environment = environment;
+    this.#systems = systems;
+    this.#inboxes = inboxes;
+    this.#runInContext = runInContext;
+  }
+
+  /** Runs one step of an actor: catches up, calls `update`, commits, and starts side effects. */
+  async runStep(
+    turn: Turn,
+    update: ActorUpdate,
+    options: StepOptions = {},
+  ): Promise<AnyMachineSnapshot> {
+    const { id, hasCaughtUp } = turn;
+    const { command } = options;
+    let system = this.#systems.load(id, command);
+    if (command?.type === 'retry') system.fireTimers(this.#environment.now());
+    else if (
+      !hasCaughtUp &&
+      (!system.effects.isEmpty || this.#isOverdue(system)) &&
+      this.#exists(id)
+    ) {
+      await this.#catchUp(id, system);
+      system = this.#systems.load(id, command);
+    }
+    const snapshot = await this.#systems.commit(
+      id,
+      turn.inbox,
+      system,
+      update(system) === true,
+      options,
+    );
+    turn.hasCaughtUp = true;
+    return snapshot;
+  }
+
+  /**
+   * Commits what precedes an actor's next event, in order: the actions that a crash interrupted,
+   * and then each expired timer. The events that their side effects send are processed in between.
+   */
+  async #catchUp(id: string, loaded: ActorSystem): Promise<void> {
+    const turn = { id, inbox: new Inbox(), hasCaughtUp: true };
+    let system = loaded;
+    let actsFirst = system.effects.hasNewEffects && this.#isOverdue(system);
+    for (let count = 1; ; count++, actsFirst = false) {
+      if (!actsFirst) system.fireTimers(this.#environment.now(), count < MAX_TIMER_STEPS);
+      const isLast = !actsFirst && !system.hasPausedTimers;
+      await this.#systems.commit(id, turn.inbox, system, false);
+      await this.processInbox(turn);
+      if (isLast) return;
+      system = this.#systems.load(id);
+    }
+  }
+
+  /**
+   * Restarts an actor's interrupted effects, migrates it, and fires its expired timers. Returns
+   * `false` if storage is unavailable.
+   */
+  async wake(turn: Turn): Promise<boolean> {
+    const { id } = turn;
+    try {
+      if (this.#exists(id)) await this.#catchUp(id, this.#systems.load(id));
+    } catch (error) {
+      if (isRpcError(error, 'temporarily-unavailable')) return false;
+      await this.#report(id, error);
+      if (error instanceof RejectedWriteError) await this.#failActor(turn, error);
+    }
+    return true;
+  }
+
+  /** Processes the events that side effects have sent, each in a step of its own. */
+  async processInbox(turn: Turn): Promise<void> {
+    const { id, inbox } = turn;
+    for (let count = 0; !inbox.isEmpty; count++) {
+      // An endless exchange must not lock out requests, such as the one that deletes the actor.
+      if (count === MAX_STEPS) return this.#inboxes.enqueue(id, inbox.takeAll());
+      const { effectEvent, context, completedTasks } = inbox.takeStep();
+      await this.#runInContext(context, () => this.#deliver(turn, effectEvent, completedTasks));
+    }
+  }
+
+  /**
+   * Commits an event from a side effect, and removes completed tasks. If a promise's result can't
+   * be persisted, rejects the promise with that error instead.
+   */
+  async #deliver(
+    turn: Turn,
+    effectEvent: EffectEvent | undefined,
+    completedTasks: readonly string[],
+  ): Promise<void> {
+    const tryStep = (delivered?: EffectEvent) =>
+      this.#runInternalStep(turn, (system) => {
+        if (delivered) system.handleEffectEvent(this.#environment.now(), delivered);
+        if (completedTasks.length > 0) system.completeTasks(completedTasks);
+      });
+    let error = await tryStep(effectEvent);
+    if (error !== undefined && effectEvent?.event.type.startsWith('xstate.promise.')) {
+      const data = error instanceof RejectedWriteError ? new Error(error.message) : error;
+      error = await tryStep({ to: effectEvent.to, event: { type: 'xstate.promise.reject', data } });
+    }
+    if (error instanceof RejectedWriteError) await this.#failActor(turn, error, completedTasks);
+    else if (error !== undefined && effectEvent && completedTasks.length > 0) await tryStep();
+    for (const task of completedTasks) this.#systems.invocations.delete(task);
+  }
+
+  /** Fails an actor in its stored state, from which a retry resumes. */
+  async #failActor(
+    turn: Turn,
+    { message }: Error,
+    completedTasks: readonly string[] = [],
+  ): Promise<void> {
+    // An expired timer may be what can't be stored, so don't fire it again.
+    await this.#runInternalStep({ ...turn, hasCaughtUp: true }, (system) => {
+      system.completeTasks(completedTasks);
+      system.fail(new Error(message));
+    });
+  }
+
+  /**
+   * Runs a step that no command triggered, unless the actor is gone. Nobody else would retry such a
+   * step, so it is repeated while storage is unavailable. Returns the error if the step fails.
+   */
+  async #runInternalStep(turn: Turn, update: ActorUpdate): Promise<unknown> {
+    const { id } = turn;
+    for (let delayMs = MIN_RETRY_MS; ; delayMs = Math.min(2 * delayMs, MAX_RETRY_MS)) {
+      try {
+        if (this.#exists(id)) await this.runStep(turn, update);
+        return undefined;
+      } catch (error) {
+        if (this.#systems.hasStopped) return error;
+        if (!isRpcError(error, 'temporarily-unavailable')) {
+          await this.#report(id, error);
+          return error;
+        }
+        this.stalled.set(id, error);
+        await new Promise<void>((resolve) => this.#environment.clock.setTimeout(resolve, delayMs));
+      } finally {
+        this.stalled.delete(id);
+      }
+    }
+  }
+
+  /** Logs why an actor can't continue. A blocked migration is also stored, so that every node can report it. */
+  async #report(id: string, error: unknown): Promise<void> {
+    if (this.#systems.hasStopped) return;
+    const { state, keep, log } = this.#environment;
+    const text = `Actor cannot continue: ${getErrorMessage(error)}`;
+    if (!(error instanceof MigrationBlockedError)) return log(`${id}: ${text}`, 'error');
+    logRateLimited(this.#environment, id, text, 'error');
+    const stored = state().actors.get(id);
+    if (!stored || stored.waits === error.message) return;
+    const actor = { ...stored, version: stored.version + 1, waits: error.message };
+    await keep({ id, actor }).catch(() => {}); // The write fails if ownership has moved.
+  }
+
+  #exists(id: string): boolean {
+    return this.#environment.state().actors.get(id) !== undefined;
+  }
+
+  #isOverdue({ dueAt }: ActorSystem): boolean {
+    return dueAt !== undefined && dueAt <= this.#environment.now();
+  }
+}

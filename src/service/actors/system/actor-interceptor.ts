@@ -1,0 +1,178 @@
+import type { AnyEventObject, Observer } from 'xstate';
+import { deliverEvent } from '../../../node/xstate/actor-internals.ts';
+import type { ActorHooks, CustomAction } from '../../../node/xstate/intercept-actors.ts';
+import { getParentActor, isPromiseLogic, isStateMachine } from '../../../node/xstate/internals.ts';
+import { serializeOutgoingEvent } from '../messaging/delivery.ts';
+import type { SentEvent } from '../store/deliveries.ts';
+import { indexConfigPaths } from './config-paths.ts';
+import { resolveDurableTarget } from './durable-target.ts';
+import type { AsyncContext } from './effects/async-context.ts';
+import type { EffectQueue } from './effects/effect-queue.ts';
+import type { ActionTask, PersistedSystem } from './persisted-actor.ts';
+import { type ActorSystemHost, detachActorLogic, runAction } from './side-effects.ts';
+import type { StartRecord, SystemActor } from './system-actor.ts';
+import type { ActorTimerScheduler } from './timer-scheduler.ts';
+
+/**
+ * The maximum number of microsteps in one macrostep, and of events that actors exchange in response
+ * to one input. Exceeding it is reported as an infinite loop.
+ */
+export const MAX_STEPS = 10_000;
+
+/**
+ * Takes over from XState everything that leaves a durable actor's system or must survive a restart:
+ * actor IDs, timers, custom actions, invoked logic, and events to other durable actors.
+ */
+export class ActorInterceptor implements ActorHooks<SystemActor> {
+  /** The events that the root emitted since the last write. */
+  readonly emitted: AnyEventObject[] = [];
+  /** The events sent to other durable actors since the last write. */
+  readonly sent: { event: SentEvent; context: AsyncContext }[] = [];
+  /** Whether actors are being restored. XState then repeats events that were already processed. */
+  isRestoring = true;
+  /** Whether a restored promise, callback, or observable must be started again. */
+  hasRestarts = false;
+  /** The time of the input that is being processed. */
+  now = 0;
+  /** The due time of the timer whose event is being processed, if any. */
+  dueAt: number | undefined;
+  /** The number of events that actors exchanged in response to the current input. */
+  relayCount = 0;
+  readonly #host: ActorSystemHost;
+  readonly #persisted: PersistedSystem;
+  readonly #rootSessionId: string;
+  readonly #timers: ActorTimerScheduler;
+  readonly #effects: EffectQueue;
+
+  constructor(
+    host: ActorSystemHost,
+    persisted: PersistedSystem,
+    rootSessionId: string,
+    timers: ActorTimerScheduler,
+    effects: EffectQueue,
+  ) {
+    this.#host = host;
+    this.#persisted = persisted;
+    this.#rootSessionId = rootSessionId;
+    this.#timers = timers;
+    this.#effects = effects;
+  }
+
+  identify(actor: SystemActor): { id: string; sessionId: string } {
+    const { snapshot, id } = actor.options;
+    if (snapshot) {
+      snapshot.children ??= {}; // XState requires this property.
+      return { id: snapshot.id ?? (id as string), sessionId: snapshot.sessionId };
+    }
+    const number = this.#persisted.count++;
+    const suffix = getParentActor(actor) ? `:${number}` : '';
+    return { id: id ?? `x:${number}`, sessionId: `${this.#rootSessionId}${suffix}` };
+  }
+
+  prepare(actor: SystemActor): Observer<unknown> {
+    const effects = this.#effects;
+    const parent = getParentActor(actor) as SystemActor | undefined;
+    if (parent) (parent.startedChildren ??= new Set()).add(actor);
+    else effects.attachSystem(actor.system);
+    effects.attachActor(actor);
+    actor.microstepCount = 0;
+    const { logic } = actor;
+    if (!isStateMachine(logic) && logic.start) {
+      actor.began = this.#recordStart(actor);
+      actor.isPromise = isPromiseLogic(logic);
+      detachActorLogic(actor, this.#host, effects);
+    }
+    return {
+      next: (value) => {
+        actor.microstepCount = 0;
+        if (!this.isRestoring) effects.notify(actor, { kind: 'next', value });
+      },
+      error: (value) => effects.notify(actor, { kind: 'error', value }),
+      complete: () => effects.notify(actor, { kind: 'complete' }),
+    };
+  }
+
+  execute({ exec, params, info: { context, event, self } }: CustomAction): void {
+    const task = { id: crypto.randomUUID(), exec, args: { context, event, self }, params };
+    // An inline function in `enqueueActions` has no config path, so it cannot be found again
+    // after a restart.
+    const isPersisted = indexConfigPaths(this.#host.machine).has(exec);
+    if (isPersisted) this.#persisted.tasks = [...this.#persisted.tasks, task];
+    this.queueAction(task, (self as SystemActor).system, isPersisted);
+  }
+
+  queueAction(task: ActionTask, system: SystemActor['system'], isPersisted: boolean): void {
+    this.#effects.add(() => runAction(this.#host, task, system, isPersisted));
+  }
+
+  emit(actor: SystemActor, event: AnyEventObject): void {
+    if (!this.#effects.isInStep) return this.#effects.emitNow(actor, event);
+    if (!getParentActor(actor)) this.emitted.push(event);
+    this.#effects.notify(actor, { kind: 'emit', value: event });
+  }
+
+  onMicrostep(actor: SystemActor): void {
+    if (++actor.microstepCount <= MAX_STEPS) return;
+    throw new Error(
+      `Infinite loop detected: the machine has processed more than ${MAX_STEPS} microsteps without reaching a stable state. Check its eventless transitions and raised events for a cycle.`,
+    );
+  }
+
+  readonly relay = (
+    source: SystemActor | undefined,
+    target: SystemActor,
+    event: AnyEventObject,
+  ): void => {
+    if (this.isRestoring) return;
+    if (!this.#effects.isInStep) {
+      // As in XState, a callback can still send events from its cleanup function.
+      const from = source?.isStopping ? undefined : source?.sessionId;
+      return this.#host.send({ to: target.sessionId, from, event });
+    }
+    const to = resolveDurableTarget(source, target, event);
+    if (to) return this.sendToDurableActor({ to, from: (source as SystemActor).sessionId }, event);
+    if (++this.relayCount > MAX_STEPS) {
+      throw new Error(
+        `Possible infinite loop: actors exchanged ${MAX_STEPS} events without reaching a stable state`,
+      );
+    }
+    deliverEvent(target, event);
+  };
+
+  readonly scheduler: ActorHooks<SystemActor>['scheduler'] = {
+    schedule: (source, target, event, delayMs, id) => {
+      const to = resolveDurableTarget(source, target, event);
+      const from = source.sessionId;
+      // A timer stores its target as a string, so encode the reference as JSON.
+      const receiver = to ? JSON.stringify({ to, from }) : target.sessionId;
+      // Like `setTimeout`, treats NaN as 0.
+      const at = this.now + (delayMs || 0);
+      this.#timers.schedule(
+        { id, at, source: from, target: receiver, event },
+        this.#effects.context,
+      );
+    },
+    cancel: ({ sessionId }, id) => this.#timers.cancel(sessionId, id),
+    cancelAll: ({ sessionId }) => this.#timers.cancelAll(sessionId),
+  };
+
+  sendToDurableActor(route: Pick<SentEvent, 'to' | 'from'>, event: AnyEventObject): void {
+    const { name: machine, id } = this.#host;
+    this.sent.push({
+      event: { ...route, type: event.type, event: serializeOutgoingEvent(event, { machine, id }) },
+      context: this.#effects.context,
+    });
+  }
+
+  /** Returns the start time and the start count of a promise, callback, or observable. */
+  #recordStart({ sessionId, options: { snapshot: stored } }: SystemActor): StartRecord {
+    if (!stored) {
+      const { now: at, dueAt } = this;
+      return { at, times: 1, ...(dueAt !== undefined && { dueAt }) };
+    }
+    const { at, times, dueAt } = stored.began ?? { at: undefined, times: 1 };
+    const isRestart = stored.status === 'active' && !this.#host.invocations.has(sessionId);
+    this.hasRestarts ||= isRestart;
+    return { at, times: times + Number(isRestart), ...(dueAt !== undefined && { dueAt }) };
+  }
+}

@@ -1,0 +1,39 @@
+import { inspect } from 'node:util';
+import type { AnyEventObject } from 'xstate';
+import { getCurrentSnapshot } from '../../../node/xstate/actor-internals.ts';
+import { isStateMachine } from '../../../node/xstate/internals.ts';
+import { parseActorReference, type Reference } from '../messaging/reference.ts';
+import { isActor } from './persisted-actor.ts';
+import { machineDefinesEvent, stringifyStateValue } from './states.ts';
+import type { SystemActor } from './system-actor.ts';
+
+/**
+ * Returns the reference to the durable actor that a `sendTo` targets, or `undefined` if the target
+ * is in the same system.
+ *
+ * @throws TypeError if the target is not a valid actor
+ */
+export function resolveDurableTarget(
+  source: SystemActor | undefined,
+  target: unknown,
+  { type }: AnyEventObject,
+): Reference | undefined {
+  const to = parseActorReference(target);
+  if (to || !source || (isActor(target) && target !== source)) return to;
+  const { logic, id } = source;
+  const isItself = isActor(target);
+  // If the target is undefined, XState sends the event to the sender.
+  if (
+    isItself &&
+    (type.startsWith('xstate.') || !isStateMachine(logic) || machineDefinesEvent(logic, type))
+  )
+    return undefined;
+  const problem = isItself
+    ? "itself, because it doesn't handle that event type"
+    : `${inspect(target, { depth: 1 })}, because that value is not an actor`;
+  const { value } = getCurrentSnapshot(source);
+  const sender = value === undefined ? id : `${id} in state ${stringifyStateValue(value)}`;
+  throw new TypeError(
+    `Actor ${sender} cannot send "${type}" to ${problem}. The target of sendTo must be a child, a reference received in an event, or { machine, id }.`,
+  );
+}
