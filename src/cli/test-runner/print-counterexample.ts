@@ -3,7 +3,8 @@ import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import { getRelativeImportPath } from '../../bundler/node-file.ts';
 import type { ScenarioTarget } from '../../harness/stepper/stepper.ts';
 import { describeStep } from '../../harness/player/describe-step.ts';
-import { getStepsToViolation } from '../../harness/player/ending.ts';
+import { runWithPromises } from '../../harness/player/check-scenario.ts';
+import { findStepsToViolation } from '../../harness/player/ending.ts';
 import { Playback } from '../../harness/player/playback.ts';
 import { generateScenarioTest } from '../../harness/player/generate-test.ts';
 import { DEFAULT_STORE } from '../../harness/results/run-writer.ts';
@@ -18,9 +19,9 @@ const DEFAULT_COUNTEREXAMPLE_FILE = `${DEFAULT_STORE}/wrong.txt`;
 interface CounterexampleSource {
   bin: string;
   /** The node's command-line arguments. */
-  args: readonly string[];
+  args?: readonly string[];
   /** The node's option values that differ from their defaults. */
-  options: Record<string, unknown>;
+  options?: Record<string, unknown>;
   output?: string;
 }
 
@@ -28,11 +29,11 @@ interface CounterexampleSource {
 export async function printCounterexample(
   choices: readonly string[],
   subject: ScenarioTarget,
-  { bin, args, options, output = DEFAULT_COUNTEREXAMPLE_FILE }: CounterexampleSource,
+  { bin, args = [], options, output = DEFAULT_COUNTEREXAMPLE_FILE }: CounterexampleSource,
 ): Promise<void> {
   const { view, workload } = subject;
-  const playback = new Playback(subject);
-  const ending = getStepsToViolation(subject, choices);
+  const playback = new Playback(subject, (stepper, choice) => runWithPromises(stepper.run(choice)));
+  const ending = await runWithPromises(findStepsToViolation(subject, choices));
   const frames = await playback.getFrames([...choices, ...ending]);
   const width = Math.max(...frames.map(({ choice }) => choice.length));
   const lines = frames.map(

@@ -11,8 +11,6 @@ export interface ConfiguredNode extends NodeProgram {
   inspectUrl?: string;
   /** The data directory, if `--data-dir` is set. */
   dataDir?: string;
-  /** The option values that differ from their defaults. */
-  changedOptions: Record<string, unknown>;
 }
 
 /**
@@ -20,13 +18,14 @@ export interface ConfiguredNode extends NodeProgram {
  * `NodeSpec.options`.
  *
  * @param writeError Receives usage errors. By default, they are written to stderr.
+ * @returns the node, with the option values that differ from their defaults in `changedOptions`
  * @throws CommanderError if the arguments are invalid, after reporting the error.
  */
 export function parseNodeArguments(
   definition: NodeDefinition,
   args: readonly string[],
   writeError: (text: string) => void = (text) => process.stderr.write(text),
-): ConfiguredNode {
+): ConfiguredNode & { changedOptions: Record<string, unknown> } {
   const { name, description, options } = definition;
   const command = new Command(name)
     .description(description)

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 
-/** The default host of `lab serve`. */
+/** The default host of `maelstate serve`. */
 export const DEFAULT_HOST = '127.0.0.1';
 export const DEFAULT_PORT = 8180;
 const DEFAULT_URL = `ws://${DEFAULT_HOST}:${DEFAULT_PORT}`;
