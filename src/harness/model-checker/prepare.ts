@@ -1,6 +1,7 @@
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
+import type { IdCounters } from '../cluster/simulated-node/simulated-node.ts';
 import { validateView } from '../cluster/simulated-node/validate-view.ts';
 import { parseScenario } from '../player/branches.ts';
 import { getScenarioOperations } from '../stepper/step.ts';
@@ -24,7 +25,7 @@ import { type PermutedFingerprints, Symmetry } from './model/symmetry.ts';
  * Controls which states are merged. The search starts with the coarsest mode and restarts in a
  * finer one if necessary.
  */
-export interface SearchMode {
+export interface SearchMode extends IdCounters {
   /** Whether the clock is part of a node's state. Required if nodes read the clock. */
   countsTime: boolean;
   /**
@@ -44,8 +45,9 @@ export function prepareSearch(
   program: NodeProgram,
   workload: Workload,
   bounds: Bounds,
-  { countsTime, mergesMore }: SearchMode,
+  mode: SearchMode,
 ) {
+  const { countsTime, mergesMore } = mode;
   const { links, script } = bounds;
   const view = program.view && validateView(program.view);
   const [start = `start ${bounds.nodeCount}`, ...scriptSteps] = parseScenario(script ?? '');
@@ -62,7 +64,8 @@ export function prepareSearch(
       id,
       node + 1,
       nodeProgram,
-      setUp ? [init, Object.assign({}, setUp, { msg_id: 2 })] : [init],
+      setUp ? [init, { ...setUp, msg_id: 2 }] : [init],
+      mode,
     );
   };
   const symmetry = view?.symmetry && new Symmetry(view, ids.length);
@@ -72,6 +75,7 @@ export function prepareSearch(
     sent: transitions.sent,
     linkOf: (message) => transitions.getLinkId(message),
     kindOf: (message) => transitions.getMessageClass(message),
+    expireReusedIds: (waiting, sent) => transitions.expireReusedIds(waiting, sent),
     isBounded: () => bounds.timers === undefined && transitions.hasTimers,
     mergesMore,
   });
@@ -116,7 +120,18 @@ export function prepareSearch(
   });
   const finalReadChecker =
     finalReads.length > 0 ? createFinalReadChecker(model, ids, finalReadEvents) : undefined;
+  // After a restart, real IDs repeat. The other cases would need more bookkeeping in the replay.
+  const canRenumber = bounds.kills === 0 && scriptSteps.length === 0 && !stubborn;
+  /** Returns the finer mode that the nodes' behavior so far requires, if this one is too coarse. */
+  const getRequiredMode = (): SearchMode | undefined => {
+    const { usage } = transitions;
+    if (usage.has('clock') && !countsTime) return { ...mode, countsTime: true };
+    if (usage.has('actor IDs') && !mode.countsActorIds) return { ...mode, countsActorIds: true };
+    const needsRealIds = usage.has('message IDs') || (usage.has('requests') && !canRenumber);
+    return needsRealIds && !mode.countsMessageIds ? { ...mode, countsMessageIds: true } : undefined;
+  };
   return {
+    getRequiredMode,
     initialSteps,
     ids,
     create,

@@ -160,16 +160,15 @@ class ModelChecker {
    * that mode.
    */
   *run(): Generator<void, ModelCheckResult | SearchMode> {
-    const { search, rules, model, ids } = this.#prepared;
+    const { search, rules, model, ids, getRequiredMode } = this.#prepared;
     const readCluster = (state: number) => search.read(state).subarray(0, -1);
     for (let state = 0; ; state++) {
       while (state === search.count && !search.isComplete) {
         search.expand();
         yield;
       }
-      if (model.behaviour.readsClock && !this.manner.countsTime) {
-        return { ...this.manner, countsTime: true };
-      }
+      const requiredMode = getRequiredMode();
+      if (requiredMode) return requiredMode;
       if (state === search.count) break;
       const problem = rules.findViolation(readCluster(state));
       if (problem === undefined) continue;
@@ -194,7 +193,7 @@ class ModelChecker {
     });
     const counterexample = stuck !== undefined && this.#replay(stuck);
     if (counterexample) return this.createResult('problem', counterexample);
-    return this.createResult('complete');
+    return getRequiredMode() ?? this.createResult('complete');
   }
 
   /**
@@ -257,7 +256,8 @@ class ModelChecker {
         `A link holds at most ${MAX_IDENTICAL_MESSAGES} identical messages at a time${hint}`,
       (behaviour.hasAbstraction || search.hasMergedStates) &&
         "States that are equivalent under the view's `counts` or `symmetry` are merged",
-      behaviour.drawsRandom && 'Each node start uses one fixed sequence of random numbers',
+      behaviour.usage.has('random') && 'Each node start uses one fixed sequence of random numbers',
+      behaviour.usage.has('requests') && 'Request IDs are renumbered, because no node reads them',
       this.manner.countsTime &&
         'Clocks advance in large steps, so most instants between two timers are skipped',
       canSync &&
@@ -284,6 +284,7 @@ class ModelChecker {
     if (expected !== undefined) checkTraceDeterminism(steps, this.#replayContext);
     const waiting = [...networks.getMessages(search.read(state).at(-3) as number)];
     const trace = {
+      start: search.read(0),
       steps,
       waiting: this.#bounds.links === 'latest' ? waiting : undefined,
       behaviour,

@@ -98,8 +98,8 @@ export function responseTo(request: AnswerableRequest, parts?: object): SendEven
       `Cannot reply to "${type}" because it has no body.msg_id. Pass the original request event.`,
     );
   }
-  const { type, src, body } = request;
-  const { msg_id: in_reply_to } = body;
+  const { type, src } = request;
+  const in_reply_to = getMsgId(request);
   if (parts instanceof RpcError) {
     const { code, message: text } = parts;
     return { type: 'send', dest: src, body: { type: 'error', in_reply_to, code, text } };
@@ -113,5 +113,15 @@ export function responseTo(request: AnswerableRequest, parts?: object): SendEven
 /** Returns the same string for each reply of a type, so that later lookups don't hash it again. */
 const getReplyType = /* @__PURE__ */ memoizeByName((type) => `${type}_ok`);
 
-const hasMsgId = (event: unknown): event is AnswerableRequest =>
-  (event as Partial<AnswerableRequest> | undefined)?.body?.msg_id !== undefined;
+/**
+ * The model checker observes whether a node reads a request's `msg_id`. It provides the ID under
+ * this key too, because copying the ID to a reply doesn't count as reading it.
+ */
+export const UNOBSERVED_MSG_ID = Symbol.for('maelstate.msgId');
+
+function getMsgId(event: unknown): number | undefined {
+  const body = (event as { body?: Record<string | symbol, number> } | undefined)?.body;
+  return body?.[UNOBSERVED_MSG_ID] ?? body?.['msg_id'];
+}
+
+const hasMsgId = (event: unknown): event is AnswerableRequest => getMsgId(event) !== undefined;

@@ -64,6 +64,11 @@ export class Committer {
     return this.#onStarted !== undefined || this.#pendingCharacters >= HIGH_WATER_MARK;
   }
 
+  /** See `NodeHost.state`. */
+  get state(): unknown {
+    return this.#appendedCount;
+  }
+
   write(request: DiskRequest): void {
     if (this.#state === 'failed') return;
     if (request.type === 'disk.append') this.#append(request.records);

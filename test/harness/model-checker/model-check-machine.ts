@@ -9,7 +9,7 @@ import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
 import { type ModelCheckResult, verifyCluster } from '../../../src/harness/model-checker/verify.ts';
 
-/** Model-checks a cluster that runs a machine, with the defaults of `lab verify`. */
+/** Model-checks a cluster that runs a machine, with the defaults of `maelstate verify`. */
 export function modelCheckMachine(
   machine: unknown,
   workload: string,
@@ -21,6 +21,6 @@ export function modelCheckMachine(
     ...node.create(getOptionDefaults(node.options)),
     ...(view && { view }),
   } as NodeProgram;
-  const resolvedBounds = { ...getOptionDefaults(boundsSchema), ...bounds } as Bounds;
+  const resolvedBounds = { ...getOptionDefaults(boundsSchema), timeLimit: 60, ...bounds } as Bounds;
   return verifyCluster(program, findWorkload(workload), resolvedBounds);
 }

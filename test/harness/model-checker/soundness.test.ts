@@ -37,7 +37,7 @@ it('verify either agrees with the reference search or rejects nodes that have hi
     );
     comparisons.push({ run, place, ...compared });
   }
-  const rejectionPattern = /has hidden state/;
+  const rejectionPattern = /has hidden state|context\.secret is/;
   const isRejected = ({ real }: any) => rejectionPattern.test(real);
   const mismatches = comparisons.filter((comparison: any) => {
     if (isRejected(comparison)) return comparison.place === 'context';

@@ -18,7 +18,7 @@ interface MonitoredViolation {
 }
 
 const INVARIANT_HINT =
-  "This invariant is defined in the module's view export. Use lab play to step through the run.";
+  "This invariant is defined in the module's view export. Use maelstate play to step through the run.";
 
 function createInvariantViolation(
   node: EndpointId,
@@ -100,7 +100,7 @@ export class InvariantMonitor {
     }
     if (changedNodeId !== undefined) {
       const problem = this.#view.invariant?.(
-        [...this.#lastObserved].map(([id, { view }]) => Object.assign({}, view, { id })),
+        [...this.#lastObserved].map(([id, { view }]) => ({ ...view, id })),
       );
       this.#stateViolation =
         problem === undefined

@@ -1,27 +1,39 @@
+import { hash } from 'node:crypto';
 import { memoizeByName } from '../../../node/wire/memoize-by-name.ts';
+import { isActor, isActorLogic, readMachineSnapshot } from '../../../node/xstate/actor-state.ts';
 
 /**
- * Unique IDs for class instances that have no enumerable properties, which are compared by
- * identity.
- */
-const objectIds = new WeakMap<object, number>();
-let lastObjectId = 0;
-
-/**
- * Serializes a value for state comparison, so that different values produce different strings.
- * Unlike JSON, the format supports sets, maps, dates, cycles, and `undefined`. Functions are
- * identified by name.
+ * Returns the data to serialize in place of a value that has no readable contents.
  *
- * @param replacer Maps each object property to the value to serialize.
- * @param rename Maps every string and property name, for symmetry reduction. If it is set, the
- *   order of properties, set items, and map entries is ignored.
+ * @param kind `code` is a function, a symbol, or actor logic. `opaque` is an object with private
+ *   state, such as a `WeakMap`.
+ * @throws IncomparableValue if no data can stand for the value
  */
-export function serializeState(
-  value: unknown,
-  replacer: StatePropertyReplacer = (_, property) => property,
-  rename?: StateStringRenamer,
-): string {
-  return write(value, [], { look: replacer, rename });
+export type Identify = (value: unknown, kind: 'actor' | 'code' | 'opaque') => unknown;
+
+/** Data with its own rule for values that have no readable contents. */
+export class StateScope {
+  /** The start of the data's path in error messages, such as `context`. */
+  readonly name: string;
+  /** Follows the path in error messages, such as ` of actor "relay"`. */
+  readonly suffix: string;
+  readonly data: unknown;
+  readonly identify: Identify;
+
+  constructor(data: unknown, identify: Identify, name = '', suffix = '') {
+    this.name = name;
+    this.suffix = suffix;
+    this.data = data;
+    this.identify = identify;
+  }
+}
+
+/** Rejects a value. The serializer adds the value's location while the error propagates. */
+export class IncomparableValue extends Error {
+  /** The path of the value within its scope so far, such as `.cache.entries[0]`. */
+  path = '';
+  /** The complete location, once the error has left the innermost scope. */
+  location: string | undefined;
 }
 
 /** Returns the value to serialize for a property, like the replacer of `JSON.stringify`. */
@@ -29,90 +41,189 @@ export type StatePropertyReplacer = (name: string, property: unknown, owner: obj
 /** Maps a string or property name to its replacement, for example to permute node IDs. */
 export type StateStringRenamer = (text: string) => string;
 
-interface SerializeOptions {
-  look: StatePropertyReplacer;
-  rename: StateStringRenamer | undefined;
-}
-
-/** @param ancestors The objects that contain `value`, outermost first. Used to detect cycles. */
-function write(value: unknown, ancestors: object[], options: SerializeOptions): string {
-  if (typeof value === 'string') return quote(options.rename?.(value) ?? value);
-  if (typeof value === 'function') return `function ${value.name}`;
-  if (typeof value === 'bigint') return `${value}n`;
-  if (typeof value !== 'object' || value === null)
-    return Object.is(value, -0) ? '-0' : String(value);
-  const distance = ancestors.lastIndexOf(value);
-  if (distance !== -1) return `^${ancestors.length - distance}`; // Circular reference.
-  ancestors.push(value);
-  const text = writeObject(value, ancestors, options);
-  ancestors.pop();
-  return text;
-}
-
-function writeObject(value: object, ancestors: object[], options: SerializeOptions): string {
-  if (Array.isArray(value)) return `[${writeItems(value, ancestors, options)}]`;
-  const { toJSON } = value as { toJSON?: () => unknown };
-  if (toJSON === undefined && Object.getPrototypeOf(value) === Object.prototype)
-    return `{${writeProperties(value, ancestors, options)}}`;
-  if (value instanceof Set) {
-    const items = Array.from(value, (item) => `${write(item, ancestors, options)},`);
-    return `Set[${joinUnordered(items, options)}]`;
-  }
-  if (value instanceof Map) {
-    const entries = Array.from(value, (entry) => writeItems(entry, ancestors, options));
-    return `Map[${joinUnordered(entries, options)}]`;
-  }
-  if (value instanceof Error) return `${value}`;
-  const name = getClassName(value);
-  if (typeof toJSON === 'function')
-    return `${name}(${write(toJSON.call(value), ancestors, options)})`;
-  const properties = writeProperties(value, ancestors, options);
-  return properties === '' && name !== ''
-    ? `${name}#${getObjectId(value)}`
-    : `${name}{${properties}}`;
-}
-
-function writeItems(
-  items: readonly unknown[],
-  ancestors: object[],
-  options: SerializeOptions,
+/**
+ * Serializes a value for state comparison, so that different values produce different strings.
+ * Unlike JSON, the format covers every own property, built-in collections, errors, and cycles.
+ * Outside a `StateScope`, `identifyLoosely` stands in for values that have no readable contents.
+ *
+ * @param replacer Maps each object property to the value to serialize.
+ * @param rename Maps every string and property name, for symmetry reduction. If it is set, the
+ *   order of properties, set items, and map entries is ignored.
+ */
+export function serializeState(
+  value: unknown,
+  replacer?: StatePropertyReplacer,
+  rename?: StateStringRenamer,
 ): string {
-  let text = '';
-  for (const item of items) text += `${write(item, ancestors, options)},`;
-  return text;
+  return new StateWriter(replacer, rename).write(value);
 }
 
-function writeProperties(owner: object, ancestors: object[], options: SerializeOptions): string {
-  const { look, rename } = options;
-  const toSort: string[] | undefined = rename && [];
-  let text = '';
-  // V8 reads properties faster in this form of loop than with `Object.keys()` or `Object.entries()`.
-  for (const key in owner) {
-    if (!Object.prototype.hasOwnProperty.call(owner, key)) continue;
-    const value = look(key, (owner as Record<string, unknown>)[key], owner);
-    const entry = formatCommaAndKey(rename?.(key) ?? key) + write(value, ancestors, options);
-    if (toSort) toSort.push(entry);
-    else text += entry;
+const objectIds = new WeakMap<object, number>();
+let lastObjectId = 0;
+
+/** Identifies code by its name and objects by identity. Different functions can look equal. */
+export const identifyLoosely: Identify = (value) => {
+  if (typeof value === 'function') return value.name;
+  if (typeof value === 'symbol') return value.description;
+  if (!objectIds.has(value as object)) objectIds.set(value as object, ++lastObjectId);
+  return objectIds.get(value as object);
+};
+
+class StateWriter {
+  readonly #replacer: StatePropertyReplacer | undefined;
+  readonly #rename: StateStringRenamer | undefined;
+  /** The objects that contain the current value, outermost first. Used to detect cycles. */
+  readonly #ancestors: unknown[] = [];
+  #identify = identifyLoosely;
+
+  constructor(replacer?: StatePropertyReplacer, rename?: StateStringRenamer) {
+    this.#replacer = replacer;
+    this.#rename = rename;
   }
-  return toSort ? joinUnordered(toSort, options) : text;
+
+  write(value: unknown): string {
+    if (typeof value === 'string') return quote(this.#rename?.(value) ?? value);
+    if (typeof value === 'bigint') return `${value}n`;
+    if (typeof value === 'symbol') return this.#writeStandIn(value, 'code');
+    if (value === null || (typeof value !== 'object' && typeof value !== 'function'))
+      return Object.is(value, -0) ? '-0' : String(value);
+    const ancestors = this.#ancestors;
+    const distance = ancestors.lastIndexOf(value);
+    if (distance !== -1) return `^${ancestors.length - distance}`; // Circular reference.
+    ancestors.push(value);
+    const text = this.#writeObject(value);
+    ancestors.pop();
+    return text;
+  }
+
+  #writeObject(value: object): string {
+    if (typeof value === 'function')
+      return this.#writeStandIn(value, 'code') + this.#writeProperties(value, Object.keys(value));
+    if (Array.isArray(value)) return this.#writeArray(value);
+    if (value instanceof StateScope) return this.#writeScope(value);
+    if (isActor(value)) return this.#writeStandIn(value, 'actor');
+    if (isActorLogic(value)) return this.#writeStandIn(value, 'code');
+    const snapshot = readMachineSnapshot(value);
+    if (snapshot) return `snapshot${this.write(snapshot)}`;
+    const prototype = Object.getPrototypeOf(value) as object | null;
+    if (prototype === Object.prototype || prototype === null)
+      return this.#writeProperties(value, Reflect.ownKeys(value));
+    return this.#writeInstance(value, prototype);
+  }
+
+  #writeArray(items: readonly unknown[]): string {
+    const text = `[${this.#writeItems(items).join()}]`;
+    const keys = Object.keys(items);
+    if (keys.length === items.length) return text;
+    return text + this.#writeProperties(items, keys); // The array has holes or named properties.
+  }
+
+  #writeInstance(value: object, prototype: object): string {
+    // The tag also identifies built-in objects of another realm, such as a test runner's sandbox.
+    const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+    const { name, isClass, hasPrivateFields } = describePrototype(prototype);
+    const { toJSON } = value as { toJSON?: unknown };
+    const keys = Reflect.ownKeys(value).filter((key) => tag !== 'Error' || key !== 'stack');
+    let contents = isClass ? '' : this.write(prototype);
+    if (typeof toJSON === 'function') contents += this.write(toJSON.call(value));
+    else if (hasPrivateFields) return this.#writeStandIn(value, 'opaque');
+    if (tag === 'Set' || tag === 'Map') contents += this.#join(this.#writeItems(value as []));
+    else if (tag === 'RegExp') contents += JSON.stringify(String(value));
+    else if (tag === 'ArrayBuffer') contents += new Uint8Array(value as ArrayBuffer).join();
+    else if (!HAS_ONLY_PROPERTIES.test(tag) && typeof toJSON !== 'function')
+      return this.#writeStandIn(value, 'opaque');
+    return (name && `${name}(${contents})`) + this.#writeProperties(value, keys);
+  }
+
+  #writeScope({ name, suffix, data, identify }: StateScope): string {
+    const outer = this.#identify;
+    this.#identify = identify;
+    try {
+      return this.write(data);
+    } catch (error) {
+      if (error instanceof IncomparableValue) error.location ??= name + error.path + suffix;
+      throw error;
+    } finally {
+      this.#identify = outer;
+    }
+  }
+
+  #writeStandIn(value: unknown, kind: Parameters<Identify>[1]): string {
+    return `${kind}(${this.write(this.#identify(value, kind))})`;
+  }
+
+  #writeItems(items: Iterable<unknown>): string[] {
+    const parts: string[] = [];
+    try {
+      for (const item of items) parts.push(this.write(item));
+    } catch (error) {
+      throw prependPath(error, `[${parts.length}]`);
+    }
+    return parts;
+  }
+
+  #writeProperties(owner: object, keys: readonly (string | symbol)[]): string {
+    const parts: string[] = [];
+    for (const key of keys) {
+      const name = String(key);
+      let value: unknown = Reflect.get(owner, key);
+      if (this.#replacer) value = this.#replacer(name, value, owner);
+      try {
+        parts.push(`${this.write(key)}:${this.write(value)}`);
+      } catch (error) {
+        throw prependPath(error, /^[a-z_$][\w$]*$/i.test(name) ? `.${name}` : `[${quote(name)}]`);
+      }
+    }
+    return `{${this.#join(parts)}}`;
+  }
+
+  /** Joins the parts of a collection. Renaming can change their order, so renamed parts are sorted. */
+  #join(parts: string[]): string {
+    return (this.#rename ? parts.toSorted() : parts).join();
+  }
 }
 
-/** Joins the parts of a collection. Renaming can change their order, so renamed parts are sorted. */
-function joinUnordered(parts: string[], { rename }: SerializeOptions): string {
-  return (rename ? parts.toSorted() : parts).join('');
-}
+/** Matches the tags of objects whose state is entirely in their own properties. */
+const HAS_ONLY_PROPERTIES = /^(?:Object|Error|Module|\w+\d(?:Clamped)?Array)$/;
 
 // The same property names and IDs appear in every state.
 const quote = memoizeByName((text) => JSON.stringify(text));
-const formatCommaAndKey = memoizeByName((name) => [',', JSON.stringify(name), ':'].join(''));
 
-function getClassName(value: object): string {
-  const { name = '' } = (value as { constructor?: { name?: string } }).constructor ?? {};
-  return name === 'Object' ? '' : name;
+function prependPath(error: unknown, step: string): unknown {
+  if (error instanceof IncomparableValue) error.path = step + error.path;
+  return error;
 }
 
-function getObjectId(value: object): number {
-  const id = objectIds.get(value) ?? ++lastObjectId;
-  objectIds.set(value, id);
-  return id;
+interface PrototypeDescription {
+  /** Distinguishes classes, even those with the same name. Empty for plain objects. */
+  name: string;
+  /** `false` for an object that was passed to `Object.create`, which can hold state itself. */
+  isClass: boolean;
+  hasPrivateFields: boolean;
+}
+
+const prototypeDescriptions = new WeakMap<object, PrototypeDescription>();
+
+function describePrototype(prototype: object): PrototypeDescription {
+  let description = prototypeDescriptions.get(prototype);
+  if (description) return description;
+  const parent = Object.getPrototypeOf(prototype) as object | null;
+  const isClass = Object.hasOwn(prototype, 'constructor');
+  const source = isClass ? String(prototype.constructor) : '';
+  description = {
+    name: isClass && !parent ? '' : `${prototype.constructor?.name} ${hash('sha1', source)}`,
+    isClass,
+    hasPrivateFields:
+      declaresPrivateField(source) || (!!parent && describePrototype(parent).hasPrivateFields),
+  };
+  prototypeDescriptions.set(prototype, description);
+  return description;
+}
+
+/** Returns whether a class accesses a private member that is neither a method nor static. */
+function declaresPrivateField(source: string): boolean {
+  return [...source.matchAll(/\.#([\w$]+)/g)].some(([, name = '']) => {
+    const member = `#${name.replaceAll('$', String.raw`\$`)}(?![\\w$])`;
+    return !new RegExp(`(?<!\\.)${member}\\s*\\(|static\\s*${member}`).test(source);
+  });
 }

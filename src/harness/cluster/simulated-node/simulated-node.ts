@@ -10,10 +10,10 @@ import { SimulatedClock } from '../time/simulated-clock.ts';
 import { installGlobalFakes } from '../sandbox/global-fakes.ts';
 import { getCurrentSandbox, runInSandbox } from '../sandbox/sandbox.ts';
 import { type PausableTimer, PausableClock } from '../time/pausable-clock.ts';
+import { ActorTracker, type IdentifyInActor } from './actor-tracker.ts';
 import { LoopCheckedActor } from './loop-checked-actor.ts';
 import { NodeSandbox, type SandboxUsage } from './node-sandbox.ts';
-import { serializeState } from './serialize-state.ts';
-import type { AnyActorRef } from 'xstate';
+import { identifyLoosely, serializeState } from './serialize-state.ts';
 
 /** A disk that persists across kills and restarts of its node. */
 export interface NodeDisk {
@@ -25,7 +25,15 @@ export interface NodeDisk {
   erase(): void;
 }
 
-interface SimulatedNodeOptions {
+/** Whether each of a node's ID counters is part of its state. */
+export interface IdCounters {
+  /** The counter for `msg_id`. */
+  countsMessageIds?: boolean;
+  /** The counter for the IDs that XState generates for actors, such as `x:3`. */
+  countsActorIds?: boolean;
+}
+
+interface SimulatedNodeOptions extends Pick<NodeEnvironment, 'chooseRequestId' | 'observeIds'> {
   id: EndpointId;
   program: NodeProgram;
   /** Whether each start loads a fresh instance of the node's module, as a new process would. */
@@ -73,6 +81,7 @@ export class SimulatedNode {
   #host: NodeHost | undefined;
   #sandbox: NodeSandbox | undefined;
   #timers: PausableClock | undefined;
+  #actors: ActorTracker | undefined;
   #isRunning = false;
 
   constructor(options: SimulatedNodeOptions) {
@@ -108,16 +117,23 @@ export class SimulatedNode {
   }
 
   /**
-   * The node's in-memory state: its actors, pending requests, and random number generator.
-   * `undefined` if the node isn't running.
+   * Returns the node's in-memory state for `serializeState`: its actors, delayed events, runtime,
+   * and random number generator. Returns `undefined` if the node isn't running.
+   *
+   * @param counters The ID counters to include. Without them, a node can return to an earlier state.
    */
-  get memory(): unknown {
+  captureMemory(identify: IdentifyInActor, counters: IdCounters = {}): unknown {
     if (!this.#isRunning) return undefined;
-    const { actor, openRequests } = this.#host as NodeHost;
+    const tracker = this.#actors!;
+    const { lastMsgId, rest } = this.#host!.state;
     return [
-      actor && captureSystemState(actor),
-      openRequests,
+      tracker.capture(rest, identify),
       { random: this.#sandbox?.randomState },
+      counters.countsMessageIds && lastMsgId,
+      counters.countsActorIds && [
+        tracker.lastSessionId,
+        tracker.actors.map(({ sessionId }) => sessionId),
+      ],
     ];
   }
 
@@ -127,7 +143,10 @@ export class SimulatedNode {
    */
   get fingerprint(): string {
     if (!this.#isRunning) return '';
-    return serializeState([this.memory, this.timers.map((timer) => this.#getMsUntilDue(timer))]);
+    const memory = this.captureMemory(
+      (value, kind) => kind !== 'actor' && identifyLoosely(value, kind),
+    );
+    return serializeState([memory, this.timers.map((timer) => this.#getMsUntilDue(timer))]);
   }
 
   /** Starts or restarts the node. The node is idle until it receives `init`. */
@@ -156,6 +175,7 @@ export class SimulatedNode {
     const notifyHarness = (callback: () => void) => {
       if (this.#isRunning && this.#sandbox === sandbox) runInSandbox(undefined, callback);
     };
+    const actors = new ActorTracker(timers);
     const store = this.disk?.storeOfStart();
     const host = new NodeHost(this.#loadProgram(sandbox), {
       RootActor: LoopCheckedActor,
@@ -173,7 +193,12 @@ export class SimulatedNode {
       log: (text) => notifyHarness(() => log(text)),
       store: store && createPausableStore(store, timers),
       inspect: inspect && ((_, nodes) => unsandboxInspector(inspect(nodes))),
-      onActor,
+      chooseRequestId: this.#options.chooseRequestId,
+      observeIds: this.#options.observeIds,
+      onActor: (actor, isRunning) => {
+        actors.track(actor, isRunning);
+        onActor?.(actor, isRunning);
+      },
       onEnd: (failure) =>
         notifyHarness(() => {
           this.#isRunning = false;
@@ -182,6 +207,7 @@ export class SimulatedNode {
     });
     this.#sandbox = sandbox;
     this.#timers = timers;
+    this.#actors = actors;
     this.#host = host;
     this.#isRunning = true;
   }
@@ -259,48 +285,4 @@ function cloneMessage({ src, dest, body }: Message, msgId?: number): Message {
   const copy = copyJson(body);
   if (msgId !== undefined) copy.msg_id = msgId;
   return { src, dest, body: copy };
-}
-
-/** The snapshot properties of any type of XState actor. */
-interface Snapshot {
-  status: string;
-  value?: unknown;
-  context?: unknown;
-  input?: unknown;
-  output?: unknown;
-  error?: unknown;
-  historyValue?: Record<string, readonly { id: string }[]>;
-  children?: Record<string, AnyActorRef | undefined>;
-}
-
-/** The properties of an XState scheduled (delayed) event that this module reads. */
-interface ScheduledEvent {
-  source: AnyActorRef;
-  target: AnyActorRef;
-  event: unknown;
-}
-
-/** Returns the complete state of an actor and its descendants, including scheduled events. */
-function captureSystemState(root: AnyActorRef): unknown {
-  const scheduled = Object.values<ScheduledEvent>(
-    root.system.getSnapshot()._scheduledEvents as never,
-  );
-  return [
-    captureActorState(root),
-    scheduled.map(({ source, target, event }) => [source.id, target.id, event]),
-  ];
-}
-
-function captureActorState(actor: AnyActorRef): unknown {
-  const { status, value, context, input, output, error, historyValue, children } =
-    actor.getSnapshot() as Snapshot;
-  const history = Object.entries(historyValue ?? {}).map(([id, nodes]) => [
-    id,
-    nodes.map((node) => node.id),
-  ]);
-  const childStates = Object.entries(children ?? {}).map(([id, child]) => [
-    id,
-    child && captureActorState(child),
-  ]);
-  return [status, value, context, input, output, error, history, childStates];
 }

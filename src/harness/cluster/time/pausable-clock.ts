@@ -26,6 +26,8 @@ export class PausableClock {
   #pauseCount = 0;
   #deferredCallbacks: (() => void)[] = [];
   #hasEnded = false;
+  /** The timer that was set last. */
+  newestTimer: PausableTimer | undefined;
 
   /** @param run Invokes each callback, for example to run it in a sandbox. */
   constructor(clock: HarnessClock, run = (callback: () => void) => callback()) {
@@ -43,6 +45,7 @@ export class PausableClock {
     const timer: PausableTimer = { delayMs, dueAt, callback };
     timer.inner = this.#clock.setTimeout(() => this.fire(timer), delayMs);
     this.#timers.add(timer);
+    this.newestTimer = timer;
     return timer;
   };
 

@@ -105,6 +105,6 @@ function describeHiddenState(id: string, event: NodeEvent): string {
   return (
     `Node ${id} has hidden state: it behaved differently when the same events were replayed (after ${trigger}). ` +
     'The model checker treats states with equal context as identical. Look for a module-level variable, ' +
-    'a closure, or a private field, and move that state into the context as plain data.'
+    'a variable in a closure, or a field that toJSON omits, and move that state into the context as plain data.'
   );
 }

@@ -1,6 +1,6 @@
 import { type ScenarioStep, formatStep } from '../../stepper/step.ts';
 import type { NodeStep } from '../../stepper/base-stepper.ts';
-import { Stepper, type ScenarioTarget } from '../../stepper/stepper.ts';
+import { Stepper, type ScenarioTarget, type StepperMessage } from '../../stepper/stepper.ts';
 import type { StepperNode } from '../../stepper/stepper-node.ts';
 import { formatOperationText } from '../../stepper/operation-text.ts';
 import {
@@ -9,13 +9,18 @@ import {
   summarizeFinding,
 } from '../../player/ending.ts';
 import { formatMessageStep, findMatchingMessage } from '../../player/next-step.ts';
+import { getOrAdd } from '../../utils/get-or-add.ts';
+import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { TransitionFunction, TraceStep } from '../model/transition-function.ts';
 import type { ClientHistories } from '../properties/client-histories.ts';
 import { getMaxIdleMs } from '../model/model-node.ts';
+import { getRequest, isRenumbered, isStale } from '../model/request-ids.ts';
 
 /** A path through the state space, with the tables needed to decode it. */
 interface Trace {
+  /** The initial cluster state, which starts with the node state IDs. */
+  start: Int32Array;
   steps: readonly TraceStep[];
   /**
    * The messages in flight at the end of the trace. Set only for `latest` links, where all other
@@ -34,37 +39,88 @@ interface Trace {
  *   send
  */
 export function convertTraceToSteps(
-  { steps, waiting, behaviour, histories }: Trace,
+  { start, steps, waiting, behaviour, histories }: Trace,
   subject: ScenarioTarget,
   initialSteps: readonly string[],
 ): readonly string[] | undefined {
   const play = new Stepper(subject, initialSteps);
+  const matcher = new MessageMatcher(play);
+  const states = [...start];
   for (const { way, event } of steps) {
     const nodeEvent = behaviour.getEvent(event);
-    const node = play.nodes[behaviour.getTargetNode(event)]!;
+    const index = behaviour.getTargetNode(event);
+    const node = play.nodes[index]!;
     if ('verb' in nodeEvent) {
-      play.choose(formatStep(toNodeStep(node, nodeEvent)));
+      matcher.choose(formatStep(toNodeStep(node, nodeEvent)));
     } else if (nodeEvent.src.startsWith('n')) {
-      const message = findMatchingMessage(nodeEvent, play);
+      const message = matcher.find(nodeEvent);
       if (!message) return undefined;
       if (way === 'doubled') play.choose(formatMessageStep('double', play, message));
-      play.choose(formatMessageStep(way === 'lost' ? 'drop' : 'deliver', play, message));
+      matcher.choose(formatMessageStep(way === 'lost' ? 'drop' : 'deliver', play, message));
     } else if (nodeEvent.body.msg_id === 1) {
       // Only the first request of an operation is a step. The stepper's client sends the rest
       // automatically.
       const operation = histories.operations[Number(nodeEvent.src.slice(1)) - 1]!;
-      play.choose(`ask ${node.id} ${formatOperationText(subject.workload, operation)}`);
+      matcher.choose(`ask ${node.id} ${formatOperationText(subject.workload, operation)}`);
     }
+    if (way === 'lost') continue;
+    const { next, sent } = behaviour.getTransition(event, states[index]!);
+    states[index] = next;
+    for (const message of behaviour.sent.getTuple(sent)) matcher.add(behaviour.getMessage(message));
   }
   if (waiting) {
-    const inFlight = new Set(
-      waiting.map((message) => findMatchingMessage(behaviour.getMessage(message), play)),
-    );
+    const inFlight = new Set(waiting.map((message) => matcher.find(behaviour.getMessage(message))));
     for (const message of play.waiting) {
       if (!inFlight.has(message)) play.choose(formatMessageStep('drop', play, message));
     }
   }
   return play.choices;
+}
+
+/** Finds the live message for a message of the search, whose request ID may be renumbered. */
+class MessageMatcher {
+  readonly #play: Stepper;
+  /** The live requests that no request of the search has been paired with yet. */
+  readonly #unpaired: Message[] = [];
+  /** The real ID behind each renumbered ID that isn't stale, by requester. */
+  readonly #realIds = new Map<EndpointId, Map<number, number>>();
+
+  constructor(play: Stepper) {
+    this.#play = play;
+  }
+
+  /** Applies a step and records the requests that the live nodes send. */
+  choose(step: string): void {
+    for (const effect of this.#play.choose(step)) {
+      if (effect.type === 'sent' && getRequest(effect.message)?.isReply === false)
+        this.#unpaired.push(effect.message);
+    }
+  }
+
+  /** Pairs a message that a node sent during the search with the live node's next request. */
+  add(message: Message): void {
+    const request = getRequest(message);
+    if (request?.isReply !== false) return;
+    const index = this.#unpaired.findIndex(
+      ({ src, dest }) => src === message.src && dest === message.dest,
+    );
+    if (index === -1) return;
+    const realId = this.#unpaired.splice(index, 1)[0]!.body.msg_id!;
+    if (isRenumbered(request.id) && !isStale(request.id))
+      getOrAdd(this.#realIds, message.src, () => new Map()).set(request.id, realId);
+  }
+
+  find(message: Message): StepperMessage | undefined {
+    const request = getRequest(message);
+    if (!request) return findMatchingMessage(message, this.#play);
+    const realIds = this.#realIds.get(request.requester) ?? new Map<number, number>();
+    const hasId = (id = NaN) =>
+      isRenumbered(request.id) && isStale(request.id)
+        ? ![...realIds.values()].includes(id)
+        : id === (realIds.get(request.id) ?? request.id);
+    const waiting = this.#play.waiting.filter((other) => hasId(getRequest(other)?.id));
+    return findMatchingMessage(message, { waiting }) ?? findMatchingMessage(message, this.#play);
+  }
 }
 
 /**

@@ -1,21 +1,34 @@
-import type { AnyActor, AnyActorRef } from 'xstate';
+import type { AnyActorRef } from 'xstate';
 import type { NodeProgram } from '../../../node/api/define-node.ts';
-import { isStateMachine, type SystemInternals } from '../../../node/xstate/internals.ts';
+import { UNOBSERVED_MSG_ID } from '../../../node/api/reply.ts';
+import { isEventDriven } from '../../../node/xstate/actor-state.ts';
+import { getParentActor } from '../../../node/xstate/internals.ts';
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
 import { NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import type { PausableTimer } from '../../cluster/time/pausable-clock.ts';
 import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
-import { SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
+import { type IdCounters, SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
 import { consumeNodeMicrotaskFlag } from '../../cluster/sandbox/async-sandbox.ts';
-import { runInSandbox } from '../../cluster/sandbox/sandbox.ts';
+import { getCurrentSandbox, runInSandbox } from '../../cluster/sandbox/sandbox.ts';
 import { createNodeStoppedFinding } from '../../cluster/simulated-node/invariant-monitor.ts';
 import type { NodeStep } from '../../stepper/base-stepper.ts';
 import { getAwaitedSender, type AwaitedSender } from '../../stepper/deadlock.ts';
 import { MemoryDisk } from '../../cluster/disks/memory-disk.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
+import { CodeIdentities } from './code-identities.ts';
+import { chooseRequestId, getIdPrefix, isRenumbered, makeStale, reusesId } from './request-ids.ts';
 
 /** An input to one node: a restart, a kill, a timer, elapsed time, or a message. */
 export type NodeEvent = NodeStep | Message;
+
+/**
+ * Something that a node does and that the search must account for: it reads the `clock`, uses
+ * `random` numbers, sends `requests`, or reads or stores `message IDs` or generated `actor IDs`.
+ */
+export type NodeUsage = 'clock' | 'random' | 'requests' | 'message IDs' | 'actor IDs';
+
+/** Matches an ID that XState generates for an actor. */
+const ACTOR_ID_PATTERN = /\bx:\d/;
 
 /** Clock time between a node's successive starts, however long it ran. */
 const START_INTERVAL_MS = 3_600_000;
@@ -27,9 +40,12 @@ const START_INTERVAL_MS = 3_600_000;
 export class ModelNode {
   readonly #program: NodeProgram;
   readonly #requests: readonly Body[];
+  readonly #counters: IdCounters;
+  readonly #code: CodeIdentities;
   readonly #node: SimulatedNode;
   readonly #disk: MemoryDisk | undefined;
   readonly #clock = new SimulatedClock();
+  #root: AnyActorRef | undefined;
   #starts = 0;
   /** The number of the event during which each timer was set. */
   readonly #turns = new WeakMap<PausableTimer, number>();
@@ -41,20 +57,26 @@ export class ModelNode {
    * rejects such nodes.
    */
   #unsupportedWork: string | undefined;
-  /** Whether the node has read the clock, through `now()` or `Date`. */
-  readsClock = false;
-  /** Whether the node has used random numbers. */
-  drawsRandom = false;
+  /** The features that the node has used so far. */
+  readonly usage = new Set<NodeUsage>();
   /** Whether the node was killed permanently. */
   isGone = false;
   /** Describes why the node stopped unexpectedly, if it did. */
   failure: string | undefined;
 
   /** @param requests The setup requests to deliver on every start, beginning with `init`. */
-  constructor(id: EndpointId, seed: number, program: NodeProgram, requests: readonly Body[]) {
+  constructor(
+    id: EndpointId,
+    seed: number,
+    program: NodeProgram,
+    requests: readonly Body[],
+    counters: IdCounters = {},
+  ) {
     const soon = (callback: () => void) => this.#pendingCallbacks.push(callback);
     this.#program = program;
     this.#requests = requests;
+    this.#counters = counters;
+    this.#code = new CodeIdentities(program);
     this.#disk = program.stores ? new MemoryDisk(soon) : undefined;
     this.#node = new SimulatedNode({
       id,
@@ -63,24 +85,33 @@ export class ModelNode {
       generateSeed: () => seed + 10 * (this.#starts - 1),
       disk: this.#disk,
       soon,
-      send: (message) => this.#sent.push(stripReplyId(message)),
+      send: (message) => this.#send(message),
       log: () => {},
-      onActor: (actor) => {
-        excludeSchedulerFromSandbox(actor);
-        if (!isStateMachine((actor as unknown as AnyActor).logic)) {
-          this.#unsupportedWork ??=
-            'starts an actor that is not a state machine, such as a promise or callback actor';
-        }
+      ...(!counters.countsMessageIds && {
+        chooseRequestId: (dest, isPending) => {
+          this.usage.add('requests');
+          return chooseRequestId(dest, isPending);
+        },
+        observeIds: (body) => this.#observeIds(body),
+      }),
+      onActor: (actor, isRunning) => {
+        if (!isRunning) return;
+        if (!isEventDriven(actor))
+          this.#unsupportedWork ??= 'starts a promise, callback, or observable actor';
+        if (getParentActor(actor)) runInSandbox(undefined, () => this.#code.addConstants(actor));
+        else this.#root = actor;
       },
       onUse: (use) => {
-        if (use === 'clock') this.readsClock = true;
-        else if (use === 'random') this.drawsRandom = true;
-        else this.#unsupportedWork ??= 'sets a timer outside its state machine';
+        if (use !== 'timer') this.usage.add(use);
+        else
+          this.#unsupportedWork ??=
+            'calls setTimeout or a similar function instead of using `after`';
       },
       onEnd: (failure) => {
         this.failure = createNodeStoppedFinding(id, failure).name;
       },
     });
+    if (program.startSidecar) this.#unsupportedWork = 'hosts durable actors';
   }
 
   get id(): EndpointId {
@@ -116,7 +147,14 @@ export class ModelNode {
     // Timers are arrays because a view can omit object properties, and it must not omit timer
     // delays or order.
     const timers = this.timers.map(({ delayMs, after }) => [delayMs, after]);
-    return [this.isGone || this.#starts, this.#node.memory, timers, this.#disk?.contents];
+    const memory = this.#node.captureMemory(this.#code.identify, this.#counters);
+    return [this.isGone || this.#starts, memory, timers, this.#disk?.contents];
+  }
+
+  /** Records the IDs that appear in a serialized state or message of this node. */
+  findIds(text: string): void {
+    if (ACTOR_ID_PATTERN.test(text)) this.usage.add('actor IDs');
+    if (text.includes(String(getIdPrefix(this.id)))) this.usage.add('message IDs');
   }
 
   /** The node's clock, in milliseconds since 1970. It is part of the state if the node reads the clock. */
@@ -156,6 +194,31 @@ export class ModelNode {
     );
   }
 
+  #send(message: Message): void {
+    const { msg_id: _msgId, in_reply_to: inReplyTo, ...payload } = message.body;
+    this.findIds(JSON.stringify(payload));
+    // Replies get no reply, so their own ID would only add states.
+    const isIdNeeded = this.#counters.countsMessageIds && message.dest.startsWith('n');
+    if (inReplyTo !== undefined && !isIdNeeded) delete message.body.msg_id;
+    const earlier = this.#sent.findIndex((other) => reusesId(message, other));
+    if (earlier !== -1) this.#sent[earlier] = makeStale(this.#sent[earlier]!);
+    this.#sent.push(message);
+  }
+
+  /** Returns a copy of a renumbered request or reply that reports when node code reads an ID. */
+  #observeIds(body: Body): Body {
+    if (!isRenumbered(body.in_reply_to ?? body.msg_id)) return body;
+    const observed = Object.defineProperty({ ...body }, UNOBSERVED_MSG_ID, { value: body.msg_id });
+    for (const key of body.in_reply_to === undefined ? ['msg_id'] : ['msg_id', 'in_reply_to']) {
+      const get = () => {
+        if (getCurrentSandbox()) this.usage.add('message IDs');
+        return body[key];
+      };
+      Object.defineProperty(observed, key, { get });
+    }
+    return observed;
+  }
+
   #choose(choice: NodeStep): void {
     const node = this.#node;
     if (choice.verb === 'restart') this.#start(choice.isEmpty ?? false);
@@ -178,6 +241,7 @@ export class ModelNode {
       this.#node.deliver('c0', body);
       this.#endTurn();
     }
+    if (this.#root) this.#code.addConstants(this.#root);
   }
 
   get #timers(): readonly PausableTimer[] {
@@ -190,31 +254,10 @@ export class ModelNode {
   }
 }
 
-/**
- * Runs XState's scheduler outside the node's sandbox, so that the scheduler's use of the clock and
- * of random IDs isn't attributed to the node.
- */
-function excludeSchedulerFromSandbox({ system }: AnyActorRef): void {
-  const { scheduler } = system as unknown as SystemInternals;
-  const { schedule } = scheduler;
-  if (patchedSchedulers.has(scheduler)) return;
-  patchedSchedulers.add(scheduler);
-  scheduler.schedule = (...timer) => runInSandbox(undefined, () => schedule(...timer));
-}
-
-const patchedSchedulers = new WeakSet<object>();
-
 /** Maximum time that a `pass` event advances the clock. It exceeds the timeouts of most nodes. */
 const MAX_PASS_MS = 60_000;
 
 /** Returns how far the clock can advance without firing a timer, up to `MAX_PASS_MS`. */
 export function getMaxIdleMs(nextTimerMs: number): number {
   return Math.max(0, Math.min(MAX_PASS_MS, Math.ceil(nextTimerMs) - 1));
-}
-
-/** Removes `msg_id` from a reply. Replies get no reply, so the ID would only add states. */
-function stripReplyId(message: Message): Message {
-  if (message.body.in_reply_to === undefined) return message;
-  const { msg_id: _number, ...body } = message.body;
-  return { ...message, body };
 }

@@ -32,8 +32,15 @@ export class StateEquivalence {
    *
    * @param from The node that owns the state or sent the message.
    * @param to The receiver of the message.
+   * @param onText Receives the serialized abstract form.
    */
-  createOutline(value: unknown, from: EndpointId, to?: EndpointId, now = 0): NodeStateOutline {
+  createOutline(
+    value: unknown,
+    from: EndpointId,
+    to?: EndpointId,
+    now = 0,
+    onText?: (text: string) => void,
+  ): NodeStateOutline {
     const numbers: { way: number; number: number }[] = [];
     const add = (link: string, number: number) => {
       numbers.push({ way: this.#linkIds.intern(link), number });
@@ -48,6 +55,7 @@ export class StateEquivalence {
       value,
       counts && ((name, part, owner) => counts(name, part, owner, counting)),
     );
+    onText?.(text);
     return { shape: this.#shapes.intern(hash('sha256', text, 'base64')), numbers };
   }
 

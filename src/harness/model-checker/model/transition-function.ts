@@ -1,12 +1,14 @@
 import type { NodeView, View } from '../../../node/api/view.ts';
 import type { Message } from '../../../node/wire/message.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { NodeStep } from '../../stepper/base-stepper.ts';
 import { type AwaitedSender } from '../../stepper/deadlock.ts';
-import { serializeState } from '../../cluster/simulated-node/serialize-state.ts';
+import { IncomparableValue, serializeState } from '../../cluster/simulated-node/serialize-state.ts';
 import { StateEquivalence, type NodeStateOutline } from './state-equivalence.ts';
 import type { NetworkModel } from '../search/network-model.ts';
 import { PairCache, StringInterner, TupleInterner } from '../search/interning.ts';
-import type { NodeEvent, ModelNode } from './model-node.ts';
+import type { NodeEvent, NodeUsage, ModelNode } from './model-node.ts';
+import { makeStale, reusesId } from './request-ids.ts';
 import type { PermutedFingerprints, Symmetry } from './symmetry.ts';
 
 /** One step of a trace through the state space. */
@@ -78,13 +80,8 @@ export class TransitionFunction {
   readonly views: NodeView[] = [];
   /** Interns the lists of messages that a node sends in one transition. ID 0 is the empty list. */
   readonly sent = new TupleInterner();
-  /** Whether any node has read the clock, which makes its behavior depend on time. */
-  readsClock = false;
-  /**
-   * Whether any node has used random numbers. The search covers only one random sequence per node
-   * start.
-   */
-  drawsRandom = false;
+  /** The features that any node has used so far. */
+  readonly usage = new Set<NodeUsage>();
   /** Whether any node has set a timer, which lets it resend a message indefinitely. */
   hasTimers = false;
   readonly countsTime: boolean;
@@ -96,6 +93,7 @@ export class TransitionFunction {
   readonly #messageOutlines: NodeStateOutline[] = [];
   readonly #kinds = new StringInterner();
   readonly #kindByMessage: number[] = [];
+  readonly #staleMessages: number[] = [];
   readonly #viewIds = new StringInterner();
   readonly #stateIds = new StringInterner();
   readonly #eventIds = new StringInterner();
@@ -164,6 +162,26 @@ export class TransitionFunction {
     return (this.#kindByMessage[message] ??= this.#kinds.intern(
       JSON.stringify(this.#getMessageOutline(message)),
     ));
+  }
+
+  /**
+   * Returns the messages in flight, with a stale ID in each message whose ID one of the `sent`
+   * requests reuses. Returns `waiting` itself if there is no such message.
+   */
+  expireReusedIds(waiting: number[], sent: number): number[] {
+    if (!this.usage.has('requests')) return waiting;
+    const requests = this.sent.appendTo([], sent).map((event) => this.getMessage(event));
+    const isReused = (event: number) =>
+      requests.some((request) => reusesId(request, this.getMessage(event)));
+    if (!waiting.some(isReused)) return waiting;
+    return waiting.map((event) =>
+      isReused(event)
+        ? (this.#staleMessages[event] ??= this.internEvent(
+            this.getTargetNode(event),
+            makeStale(this.getMessage(event)),
+          ))
+        : event,
+    );
   }
 
   /**
@@ -306,7 +324,7 @@ export class TransitionFunction {
     return node;
   }
 
-  /** Returns a node's view and failure after a step from state `before`, and records which features the node used. */
+  /** Returns a node's view and failure after a step from state `before`. */
   #observe(simulated: ModelNode, before: number): Pick<LocalNodeState, 'seen' | 'failure'> {
     const { id, snapshot } = simulated;
     const seen = this.#internView(snapshot);
@@ -316,8 +334,6 @@ export class TransitionFunction {
       snapshot &&
       this.#view?.transitionInvariant?.(this.views[previous.seen]!, this.views[seen]!);
     const failure = simulated.failure ?? (violation ? `${id} ${violation}` : undefined);
-    this.readsClock ||= simulated.readsClock;
-    this.drawsRandom ||= simulated.drawsRandom;
     return { seen, failure };
   }
 
@@ -327,7 +343,8 @@ export class TransitionFunction {
     this.hasTimers ||= timers.length > 0;
     const time = this.countsTime && [untilDue, !this.#view?.counts && now];
     const stateParts = [id, failure, memory, time];
-    const outline = this.#equivalence.createOutline(stateParts, id, undefined, now);
+    const outline = this.#createOutline(simulated, stateParts);
+    for (const use of simulated.usage) this.usage.add(use);
     const number = this.#stateIds.intern(JSON.stringify(outline));
     this.states[number] ??= {
       node,
@@ -345,6 +362,19 @@ export class TransitionFunction {
       failure,
     };
     return number;
+  }
+
+  /** @throws UsageError if the state contains a value that can't be compared */
+  #createOutline(node: ModelNode, state: unknown): NodeStateOutline {
+    try {
+      const onText = (text: string) => node.findIds(text);
+      return this.#equivalence.createOutline(state, node.id, undefined, node.now, onText);
+    } catch (error) {
+      if (!(error instanceof IncomparableValue)) throw error;
+      throw new UsageError(
+        `Cannot model-check node ${node.id}: ${error.location} is ${error.message}.`,
+      );
+    }
   }
 
   /** Interns the view of a snapshot and returns its ID. */

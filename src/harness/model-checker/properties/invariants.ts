@@ -94,7 +94,7 @@ export class Invariants {
     const nodeViews = Array.from(nodes, (state) => views[states[state]!.seen]!);
     this.#recordMilestones(nodeViews);
     const running = nodeViews.flatMap((seen, node) =>
-      states[nodes[node]!]!.isRunning ? Object.assign({}, seen, { id: `n${node}` }) : [],
+      states[nodes[node]!]!.isRunning ? { ...seen, id: `n${node}` } : [],
     );
     const result = {
       problem: view?.invariant?.(running),

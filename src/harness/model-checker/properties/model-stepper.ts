@@ -53,6 +53,7 @@ class ModelStepper extends BaseStepper<number> {
     cluster[node] = reaction.next;
     this.failure ??= behaviour.states[reaction.next]!.failure;
     cluster[history] = clients.after(cluster[history] as number, event, reaction);
+    this.waiting = behaviour.expireReusedIds(this.waiting, reaction.sent);
     behaviour.sent.appendTo(this.waiting, reaction.sent);
   }
 

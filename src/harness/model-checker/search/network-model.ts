@@ -29,6 +29,8 @@ interface NetworksOptions {
   linkOf: (message: number) => number;
   /** Returns an ID that is shared by equivalent messages. */
   kindOf?: (message: number) => number;
+  /** See `TransitionFunction.expireReusedIds`. */
+  expireReusedIds?: (waiting: number[], sent: number) => number[];
   /**
    * Returns whether timers can resend messages indefinitely, in which case `MAX_IDENTICAL_MESSAGES`
    * applies. On stubborn links, the limit applies regardless of the result.
@@ -55,6 +57,7 @@ export class NetworkModel {
   readonly #sent: TupleInterner;
   readonly #getLink: (message: number) => number;
   readonly #getMessageClass: (message: number) => number;
+  readonly #expireReusedIds: NetworksOptions['expireReusedIds'];
   readonly #isBounded: () => boolean;
   readonly #mergesMore: boolean;
   readonly #networks = new TupleInterner();
@@ -72,6 +75,7 @@ export class NetworkModel {
     this.#sent = sent;
     this.#getLink = getLink;
     this.#getMessageClass = kindOf ?? ((message) => message);
+    this.#expireReusedIds = options.expireReusedIds;
     this.#isBounded = isBounded ?? (() => false);
     this.#mergesMore = mergesMore;
     this.#networks.intern([]);
@@ -144,7 +148,11 @@ export class NetworkModel {
     const cache = this.#addCache[cause];
     const cached = cache.get(network, sent);
     if (cached !== undefined) return cached - 1;
-    const messages = this.#merge(this.copyMessages(network), this.#sent.appendTo([], sent), cause);
+    const messages = this.#merge(
+      this.#expireIds(network, sent),
+      this.#sent.appendTo([], sent),
+      cause,
+    );
     return cache.add(network, sent, messages ? this.#sortAndIntern(messages) + 1 : 0) - 1;
   }
 
@@ -155,6 +163,22 @@ export class NetworkModel {
         .slice(position + 1)
         .some((later) => this.#getLink(later) === this.#getLink(message));
     return this.#sortAndIntern(this.#links === 'latest' ? messages.filter(isLast) : [...messages]);
+  }
+
+  /** Returns the messages of a network after `sent` has reused some of their request IDs. */
+  #expireIds(network: number, sent: number): number[] {
+    const before = this.copyMessages(network);
+    const after = this.#expireReusedIds?.(before, sent) ?? before;
+    if (after === before || !this.#isBounded()) return after;
+    // Stale copies of a request are identical, so the usual limit keeps their number finite.
+    const staleMessages = new Set(after.filter((message, index) => message !== before[index]));
+    const limited = after.filter(
+      (message, index) =>
+        !staleMessages.has(message) ||
+        after.slice(0, index).filter((other) => other === message).length < MAX_IDENTICAL_MESSAGES,
+    );
+    this.hasMerged ||= limited.length < after.length;
+    return limited;
   }
 
   #getRemainingMessages(network: number, position: number): number[] {

@@ -11,6 +11,11 @@ export class KnownMembers {
     this.#ids = new Set(ids);
   }
 
+  /** See `NodeHost.state`. */
+  get state(): unknown {
+    return this.#isOpen;
+  }
+
   has(id: EndpointId): boolean {
     return this.#ids.has(id);
   }

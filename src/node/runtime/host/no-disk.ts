@@ -17,6 +17,11 @@ export class NoDisk implements Pick<Committer, 'full' | 'onceRoom' | 'onceIdle' 
     this.#onSynced = onSynced;
   }
 
+  /** See `NodeHost.state`. */
+  get state(): unknown {
+    return this.#appendedCount;
+  }
+
   write(request: DiskRequest): void {
     if (request.type !== 'disk.append') return;
     this.#appendedCount += request.records.length;

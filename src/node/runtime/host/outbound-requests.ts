@@ -1,8 +1,10 @@
-import type { AnyActorRef } from 'xstate';
+import type { AnyActorRef, Subscription } from 'xstate';
 import type { RpcReply } from '../../api/rpc/rpc.ts';
 import { errorCodes } from '../../wire/error-codes.ts';
 import type { Body, EndpointId } from '../../wire/message.ts';
 import type { NodeEnvironment } from './node-environment.ts';
+
+type RequestEnvironment = Pick<NodeEnvironment, 'clock' | 'chooseRequestId' | 'observeIds'>;
 
 interface PendingRequest {
   dest: EndpointId;
@@ -11,6 +13,8 @@ interface PendingRequest {
    * Resolves the request's promise with a timeout error. Only set for requests created by `expect`.
    */
   abort?: (why: string) => void;
+  /** Stops watching the requester. Only set for an actor's requests. */
+  subscription?: Subscription;
 }
 
 /** The number of timed-out request IDs to retain in order to recognize late replies. */
@@ -21,7 +25,7 @@ const MAX_TIMED_OUT_IDS = 10_000;
  * assigns `msg_id`, because it is a transport detail that machines don't need to manage.
  */
 export class OutboundRequests {
-  readonly #clock: NodeEnvironment['clock'];
+  readonly #environment: RequestEnvironment;
   readonly #pending = new Map<number, PendingRequest>();
   /**
    * The `msg_id` of each timed-out request, oldest first. Late replies to these requests aren't
@@ -30,13 +34,15 @@ export class OutboundRequests {
   readonly #timedOutIds = new Set<number>();
   #lastMsgId = 0;
 
-  constructor(clock: NodeEnvironment['clock']) {
-    this.#clock = clock;
+  constructor(environment: RequestEnvironment) {
+    this.#environment = environment;
   }
 
-  /** The `msg_id` and destination of each pending request. */
-  get open(): readonly (readonly [number, EndpointId])[] {
-    return Array.from(this.#pending, ([msgId, { dest }]) => [msgId, dest]);
+  /** See `NodeHost.state`. */
+  get state(): { lastMsgId: number; requests: unknown } {
+    const pending = [...this.#pending].toSorted(([a], [b]) => a - b);
+    const requests = pending.map(([msgId, { dest, requester }]) => [msgId, dest, requester]);
+    return { lastMsgId: this.#lastMsgId, requests };
   }
 
   nextMsgId(): number {
@@ -48,10 +54,12 @@ export class OutboundRequests {
    * stops first.
    */
   registerActorRequest(requester: AnyActorRef, dest: EndpointId): number {
-    const msgId = this.nextMsgId();
+    const msgId =
+      this.#environment.chooseRequestId?.(dest, (id) => this.#pending.has(id)) ?? this.nextMsgId();
     const forget = () => this.#pending.delete(msgId);
-    this.#pending.set(msgId, { dest, requester });
-    requester.subscribe({ complete: forget, error: forget });
+    const request: PendingRequest = { dest, requester };
+    this.#pending.set(msgId, request);
+    request.subscription = requester.subscribe({ complete: forget, error: forget });
     return msgId;
   }
 
@@ -61,6 +69,7 @@ export class OutboundRequests {
    */
   expect(dest: EndpointId, type: string, timeoutMs?: number): [msgId: number, Promise<Body>] {
     const msgId = this.nextMsgId();
+    const { clock } = this.#environment;
     const reply = new Promise<Body>((resolve) => {
       const abort = (reason: string) => {
         const text = `${dest} did not reply to ${type} ${reason}`;
@@ -70,10 +79,9 @@ export class OutboundRequests {
         send({ body: { type: 'error', code: errorCodes.timeout, text } });
       };
       const onTimeout = () => abort(`within ${timeoutMs} ms`);
-      const timer =
-        timeoutMs === undefined ? undefined : this.#clock.setTimeout(onTimeout, timeoutMs);
+      const timer = timeoutMs === undefined ? undefined : clock.setTimeout(onTimeout, timeoutMs);
       const send = ({ body }: Pick<RpcReply, 'body'>) => {
-        if (timer !== undefined) this.#clock.clearTimeout(timer as never);
+        if (timer !== undefined) clock.clearTimeout(timer as never);
         resolve(body);
       };
       this.#pending.set(msgId, { dest, requester: { send }, abort });
@@ -96,7 +104,11 @@ export class OutboundRequests {
     const request = this.#pending.get(body.in_reply_to);
     if (!request || request.dest !== src) return false;
     this.#pending.delete(body.in_reply_to);
-    request.requester.send({ type: 'rpc.reply', body });
+    request.subscription?.unsubscribe();
+    request.requester.send({
+      type: 'rpc.reply',
+      body: this.#environment.observeIds?.(body) ?? body,
+    });
     return true;
   }
 }

@@ -4,7 +4,7 @@ import { OutboundRequests } from '../../../../src/node/runtime/host/outbound-req
 
 test('OutboundRequests silently discards only the first late reply to a timed-out request', async () => {
   const clock = new SimulatedClock();
-  const requests = new OutboundRequests(clock);
+  const requests = new OutboundRequests({ clock });
   const [msgId, reply] = requests.expect('n1', 'send', 2000);
   clock.increment(2000);
   expect(await reply).toMatchObject({ code: 0, text: 'n1 did not reply to send within 2000 ms' });
