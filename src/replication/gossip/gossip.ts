@@ -87,12 +87,12 @@ interface Enqueue {
   stopChild(id: string): void;
 }
 
-/** Spawns the link actor for a peer. Pass `greeting` if the peer sent the first message. */
+/** Spawns the link actor for a peer. Pass `firstMessage` if the peer sent the first message. */
 function connect(
   { log, budgetMs, now, hubs }: GossipContext,
   peer: EndpointId,
   enqueue: Enqueue,
-  options: Pick<LinkInput, 'greeting' | 'patientUntil'> = {},
+  options: Pick<LinkInput, 'greeting' | 'graceEndsAt'> = {},
 ): void {
   const follows = hubs.includes(peer);
   const input = { peer, follows, budgetMs, now, log, ...options };
@@ -167,8 +167,8 @@ const { enqueueActions: action } = setup(baseSetup);
 
 const actions = {
   connectToHub: action(({ context, enqueue }) => {
-    const patientUntil = context.now() + HUB_STARTUP_GRACE_MS;
-    for (const hub of context.hubs) connect(context, hub, enqueue, { patientUntil });
+    const graceEndsAt = context.now() + HUB_STARTUP_GRACE_MS;
+    for (const hub of context.hubs) connect(context, hub, enqueue, { graceEndsAt });
   }),
   // A restarted hub has no record of its followers, and idle followers may not contact it.
   connectToFollowers: action(({ context, enqueue }) => {
@@ -189,7 +189,7 @@ const actions = {
     const { hubs, followers, log } = context;
     const hasLink = hubs.includes(src) || followers.includes(src);
     if (hasLink) enqueue.sendTo(getLinkId(src), { type: 'received', body, log });
-    else if (body.follows) connect(context, src, enqueue, { greeting: body });
+    else if (body.follows) connect(context, src, enqueue, { firstMessage: body });
     else enqueue.emit({ type: 'send', dest: src, body: { type: 'leave' } });
     if (body.follows && !followers.includes(src)) {
       enqueue.assign({ followers: [...followers, src] });

@@ -12,14 +12,14 @@ export interface LinkInput {
   /** Whether the peer is this node's primary or fallback hub. */
   follows: boolean;
   /** End of the startup grace period, during which a silent peer isn't reported as unreachable. */
-  patientUntil?: number;
+  graceEndsAt?: number;
   /** The staleness budget, from which all timeouts are derived. */
   budgetMs: number;
   now: () => number;
   /** The local node's log. */
   log: ReplicatedLog;
   /** The peer's first message, if the peer initiated the link. */
-  greeting?: GossipBody;
+  firstMessage?: GossipBody;
 }
 
 /**
@@ -33,67 +33,67 @@ export interface LinkState extends Required<Omit<LinkInput, 'greeting'>> {
   /** Sequence number of the last message sent. */
   sent: number;
   /** Sequence number of the last message sent that contained entries. */
-  newsSeq: number;
+  entriesSeq: number;
   /** Sequence number of the last message sent that contained this node's version vector. */
-  hasSeq: number;
+  versionSeq: number;
   /** The highest sequence number that the peer has acknowledged. */
   acknowledged: number;
   /** Sequence number of the last message accepted from the peer. It is sent back as `ack`. */
   received: number;
   /** The lowest valid `ack`. Messages with a lower one predate a restart of either node. */
-  countsFrom: number;
+  minValidAck: number;
   /** Whether the peer's version is unknown. If so, the link requests it and sends no entries. */
-  isInDoubt: boolean;
+  isPeerVersionUnknown: boolean;
   /** The number of sync requests sent since the peer's last message. */
   tries: number;
   /** When the last sync request was sent. */
-  askedAt: number;
+  syncRequestedAt: number;
   /**
    * Whether the last batch hit the size limit. The remaining entries wait for the peer's response.
    */
   hasMore: boolean;
   /** Whether the peer is waiting for a response to a sync request. */
-  isAsked: boolean;
+  owesSyncResponse: boolean;
   /** Whether this node has received entries that it hasn't acknowledged. */
   owes: boolean;
   /** When entries last arrived from the peer. */
-  newsReceivedAt: number;
+  entriesReceivedAt: number;
   /** When the acknowledgment timeout for sent entries started. */
-  newsSentAt: number;
+  entriesSentAt: number;
   /** When the oldest unsent entry was added. */
-  newsAt: number;
+  oldestUnsentAt: number;
   /** When the peer's last regular broadcast arrived. Responses to a version vector don't count. */
   beatAt: number;
 }
 
 /** Creates the initial state of a link and processes the peer's first message, if there is one. */
-export function createLinkState({ greeting, ...input }: LinkInput): LinkState {
+export function createLinkState({ firstMessage, ...input }: LinkInput): LinkState {
   // Start numbering at the current time, to avoid reusing numbers from an earlier process or link.
   const now = input.now();
   const sent = Math.floor(now);
   const state: LinkState = {
-    patientUntil: 0,
+    graceEndsAt: 0,
     ...input,
     timing: computeGossipTiming(input.budgetMs),
     assumedVersion: {},
     sent,
-    newsSeq: 0,
-    hasSeq: 0,
+    entriesSeq: 0,
+    versionSeq: 0,
     acknowledged: 0,
     received: 0,
-    countsFrom: sent + 1,
-    isInDoubt: true,
+    minValidAck: sent + 1,
+    isPeerVersionUnknown: true,
     tries: 0,
-    askedAt: -Infinity,
+    syncRequestedAt: -Infinity,
     hasMore: false,
-    isAsked: false,
+    owesSyncResponse: false,
     owes: false,
-    newsReceivedAt: -Infinity,
+    entriesReceivedAt: -Infinity,
     beatAt: -Infinity,
-    newsSentAt: now,
-    newsAt: now,
+    entriesSentAt: now,
+    oldestUnsentAt: now,
   };
-  return greeting ? receiveGossip(state, greeting, input.log) : state;
+  return firstMessage ? receiveGossip(state, firstMessage, input.log) : state;
 }
 
 /**
@@ -106,47 +106,59 @@ export function receiveGossip(state: LinkState, body: GossipBody, log: Replicate
   if (ack === 0) return handleNewSession(state, body);
   // The message predates a restart of either node. Ignore it unless it is a sync request, in which
   // case both sides exchange versions again.
-  if (ack < state.countsFrom || ack > state.sent) {
-    return ask ? { ...state, received: seq, isInDoubt: true, isAsked: true } : state;
+  if (ack < state.minValidAck || ack > state.sent) {
+    return ask
+      ? { ...state, received: seq, isPeerVersionUnknown: true, owesSyncResponse: true }
+      : state;
   }
   const next = {
     ...state,
     acknowledged: Math.max(state.acknowledged, ack),
     tries: 0,
     // Progress restarts the acknowledgment timeout for the messages that are still in flight.
-    ...(ack > state.acknowledged && { newsSentAt: state.now() }),
+    ...(ack > state.acknowledged && { entriesSentAt: state.now() }),
     ...(news && {
       assumedVersion: advanceVersion(state.assumedVersion, news),
       owes: true,
-      newsReceivedAt: state.now(),
+      entriesReceivedAt: state.now(),
       // A response to this node's version vector is off schedule, so it doesn't count as a
       // broadcast.
-      ...(state.acknowledged >= state.hasSeq && { beatAt: state.now() }),
+      ...(state.acknowledged >= state.versionSeq && { beatAt: state.now() }),
     }),
   };
-  if (seq <= state.received && !state.isInDoubt) return next;
+  if (seq <= state.received && !state.isPeerVersionUnknown) return next;
   // The peer's version vector identifies every missing entry, so earlier losses no longer matter.
   if (has) {
     const synced = {
       received: seq,
       assumedVersion: has,
-      newsSeq: 0,
-      isInDoubt: false,
+      entriesSeq: 0,
+      isPeerVersionUnknown: false,
       hasMore: false,
     };
-    return { ...next, ...synced, log, isAsked: ask };
+    return { ...next, ...synced, log, owesSyncResponse: ask };
   }
-  return seq === state.received + 1 ? { ...next, received: seq } : { ...next, isInDoubt: true };
+  return seq === state.received + 1
+    ? { ...next, received: seq }
+    : { ...next, isPeerVersionUnknown: true };
 }
 
 /** Handles a message from a peer that restarted or hasn't received anything from this node yet. */
 function handleNewSession(state: LinkState, { seq }: GossipBody): LinkState {
   // Several sync requests may have queued up while this node was starting. Respond only once.
   const isRepeated = state.received > 0 && seq === state.received + 1;
-  const hasRecentReply = state.now() - state.askedAt < state.timing.retryMs / 2;
-  if (isRepeated && hasRecentReply && state.isInDoubt) return { ...state, received: seq };
-  const countsFrom = state.sent + 1;
-  return { ...state, received: seq, countsFrom, isInDoubt: true, isAsked: true, tries: 0 };
+  const hasRecentReply = state.now() - state.syncRequestedAt < state.timing.retryMs / 2;
+  if (isRepeated && hasRecentReply && state.isPeerVersionUnknown)
+    return { ...state, received: seq };
+  const minValidAck = state.sent + 1;
+  return {
+    ...state,
+    received: seq,
+    minValidAck,
+    isPeerVersionUnknown: true,
+    owesSyncResponse: true,
+    tries: 0,
+  };
 }
 
 /**
@@ -171,15 +183,19 @@ export function composeGossip(
   const hasMore = news.length > 0 && log.since(assumedVersion, 1).length > 0;
   const ask = contents.ask || hasMore;
   // A hub acknowledges with every broadcast, so don't restart the timeout while one is pending.
-  const newsSentAt = follows && hasUnacknowledgedEntries(state) ? state.newsSentAt : now();
+  const entriesSentAt = follows && hasUnacknowledgedEntries(state) ? state.entriesSentAt : now();
   return {
     peer: {
       ...state,
-      ...(news.length > 0 && { assumedVersion, hasMore, newsSeq: seq, newsSentAt }),
-      ...((ask || contents.has) && { hasSeq: seq }),
-      ...(contents.ask && { isInDoubt: true, tries: state.tries + 1, askedAt: now() }),
+      ...(news.length > 0 && { assumedVersion, hasMore, entriesSeq: seq, entriesSentAt }),
+      ...((ask || contents.has) && { versionSeq: seq }),
+      ...(contents.ask && {
+        isPeerVersionUnknown: true,
+        tries: state.tries + 1,
+        syncRequestedAt: now(),
+      }),
       sent: seq,
-      isAsked: false,
+      owesSyncResponse: false,
       owes: false,
     },
     body: {
@@ -203,21 +219,23 @@ export function hasUnsentEntries({ log, assumedVersion, hasMore }: LinkState): b
 }
 
 /** Returns whether the peer has yet to acknowledge entries that were sent to it. */
-export function hasUnacknowledgedEntries({ newsSeq, acknowledged }: LinkState): boolean {
-  return newsSeq > acknowledged;
+export function hasUnacknowledgedEntries({ entriesSeq, acknowledged }: LinkState): boolean {
+  return entriesSeq > acknowledged;
 }
 
 /**
  * Returns the time at which to send new entries. Entries for a follower are due immediately.
- * Entries for a hub are batched for `gatherMs`, and until `afterBeatMs` after the hub's last
+ * Entries for a hub are batched for `batchMs`, and until `afterBeatMs` after the hub's last
  * broadcast.
  */
-export function getSendTime({ follows, beatAt, newsAt, timing }: LinkState): number {
-  return follows ? Math.max(newsAt + timing.gatherMs, beatAt + timing.afterBeatMs) : newsAt;
+export function getSendTime({ follows, beatAt, oldestUnsentAt, timing }: LinkState): number {
+  return follows
+    ? Math.max(oldestUnsentAt + timing.batchMs, beatAt + timing.afterBeatMs)
+    : oldestUnsentAt;
 }
 
 /** Returns whether the peer may still be starting, and therefore slow to respond. */
-const isInStartupGrace = ({ patientUntil, now }: LinkState) => now() < patientUntil;
+const isInStartupGrace = ({ graceEndsAt, now }: LinkState) => now() < graceEndsAt;
 
 /**
  * Returns the delay before a sync request is retried. The delay is constant for a hub after the

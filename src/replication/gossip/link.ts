@@ -70,19 +70,19 @@ export const link = setup({
   },
   delays: {
     untilDue: delayUntil(getSendTime),
-    untilMissed: delayUntil(({ newsSentAt, follows, timing }) => {
-      return newsSentAt + timing.patienceMs + (follows ? timing.hubAckMs : timing.followerAckMs);
+    untilMissed: delayUntil(({ entriesSentAt, follows, timing }) => {
+      return entriesSentAt + timing.ackGraceMs + (follows ? timing.hubAckMs : timing.followerAckMs);
     }),
-    untilOwed: delayUntil(({ newsReceivedAt, follows, timing }) => {
-      return newsReceivedAt + (follows ? timing.followerAckMs : timing.hubAckMs);
+    untilOwed: delayUntil(({ entriesReceivedAt, follows, timing }) => {
+      return entriesReceivedAt + (follows ? timing.followerAckMs : timing.hubAckMs);
     }),
     silence: ({ context: { timing } }) => timing.maxSilenceMs,
     retry: ({ context }) => getSyncRetryDelayMs(context),
   },
   guards: {
-    isPeerVersionUnknown: ({ context }) => context.isInDoubt,
-    isPeerVersionKnown: ({ context }) => !context.isInDoubt,
-    hasSyncRequest: ({ context }) => context.isAsked,
+    isPeerVersionUnknown: ({ context }) => context.isPeerVersionUnknown,
+    isPeerVersionKnown: ({ context }) => !context.isPeerVersionUnknown,
+    hasSyncRequest: ({ context }) => context.owesSyncResponse,
     hasUnsentEntries: ({ context }) => hasUnsentEntries(context),
     isBatchDue: ({ context }) => hasUnsentEntries(context) && getSendTime(context) <= context.now(),
     isAwaitingAck: ({ context }) => hasUnacknowledgedEntries(context),
@@ -93,7 +93,10 @@ export const link = setup({
   actions: {
     updateLog: assign(({ context, event }) => {
       assertEvent(event, 'news');
-      return { log: event.log, ...(!hasUnsentEntries(context) && { newsAt: context.now() }) };
+      return {
+        log: event.log,
+        ...(!hasUnsentEntries(context) && { oldestUnsentAt: context.now() }),
+      };
     }),
     receiveMessage: assign(({ context, event }) => {
       assertEvent(event, 'received');

@@ -21,7 +21,7 @@ export function computeGossipTiming(budgetMs: number) {
     /** The minimum interval between a hub's broadcasts. A longer interval sends fewer messages. */
     beatMs,
     /** How long a follower batches new entries. A longer delay sends fewer messages under load. */
-    gatherMs: 0.2 * latencyMs,
+    batchMs: 0.2 * latencyMs,
     /**
      * How long a follower holds new entries after a broadcast from the hub. They still reach the
      * hub before its next broadcast, even if CPU load delays them by 1.5 message latencies.
@@ -34,7 +34,7 @@ export function computeGossipTiming(budgetMs: number) {
     /** How long a follower can delay an acknowledgment, to cover several messages with one. */
     followerAckMs: budgetMs,
     /** Additional time to wait before an acknowledgment is considered lost. */
-    patienceMs: 0.6 * budgetMs,
+    ackGraceMs: 0.6 * budgetMs,
     /** The initial delay before a sync request is retried. */
     retryMs: 0.8 * budgetMs,
     /** The maximum delay before a sync request is retried. */

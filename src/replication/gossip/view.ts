@@ -20,25 +20,25 @@ const counts: NonNullable<View<never>['counts']> = (name, value, owner, normaliz
       return peer.nodeIds?.length > 2 ? value() : undefined;
     case 'seq':
     case 'sent':
-    case 'countsFrom':
+    case 'minValidAck':
       return normalize.sent(value, peer.peer);
     case 'ack':
     case 'received':
       return normalize.received(value, peer.peer);
     case 'acknowledged':
       return hasUnacknowledgedEntries(peer) ? normalize.sent(value, peer.peer) : undefined;
-    case 'newsSeq':
-    case 'hasSeq':
+    case 'entriesSeq':
+    case 'versionSeq':
       return value > peer.acknowledged ? normalize.sent(value, peer.peer) : undefined;
-    case 'newsSentAt':
+    case 'entriesSentAt':
       return hasUnacknowledgedEntries(peer) ? normalizeAge() : undefined;
-    case 'newsReceivedAt':
+    case 'entriesReceivedAt':
       return peer.owes ? normalizeAge() : undefined;
-    case 'newsAt':
+    case 'oldestUnsentAt':
       return hasUnsentEntries(peer) ? normalizeAge() : undefined;
-    case 'askedAt':
-      return peer.isInDoubt ? normalize.age(value, peer.timing.retryMs / 2) : undefined;
-    case 'patientUntil':
+    case 'syncRequestedAt':
+      return peer.isPeerVersionUnknown ? normalize.age(value, peer.timing.retryMs / 2) : undefined;
+    case 'graceEndsAt':
       return normalize.age(value, 0);
     case 'beatAt':
       return normalizeAge();

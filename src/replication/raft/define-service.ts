@@ -16,17 +16,13 @@ const MAX_TIMER_DELAY_MS = 2 ** 31 - 1;
 const MB = 1e6;
 
 /** Returns the schemas of the command-line options that every Raft node accepts. */
-const createOptionSchemas = ({
-  patienceMs = defaultTunables.patienceMs,
-}: {
-  patienceMs?: number;
-}) => ({
+const createOptionSchemas = (leaderWaitTimeoutMs = defaultTunables.leaderWaitTimeoutMs) => ({
   patience: Type.Number({
     preferredName: 'leaderWaitTimeout',
     title: 'ms',
     exclusiveMinimum: 0,
     maximum: MAX_TIMER_DELAY_MS,
-    default: patienceMs,
+    default: leaderWaitTimeoutMs,
     description: 'how long a request waits for a leader before it is rejected',
   }),
   keptEntries: Type.Integer({
@@ -60,7 +56,7 @@ const createOptionSchemas = ({
  */
 function deriveTimings(
   electionMinMs: number | undefined,
-  patienceMs: number,
+  leaderWaitTimeoutMs: number,
 ): Partial<RaftTunables> {
   if (electionMinMs === undefined || electionMinMs === defaultTunables.electionMinMs) return {};
   const electionMaxMs = 2 * electionMinMs;
@@ -69,7 +65,7 @@ function deriveTimings(
     electionMinMs,
     electionMaxMs,
     retryMs: electionMinMs,
-    patienceMs: Math.max(patienceMs, electionMaxMs),
+    leaderWaitTimeoutMs: Math.max(leaderWaitTimeoutMs, electionMaxMs),
   };
 }
 
@@ -107,18 +103,18 @@ export function defineService<const R extends Requests, S, P = any>(
   const service = withServiceDefaults(spec);
   const node = defineNode({
     ...(spec.description !== undefined && { description: spec.description }),
-    options: createOptionSchemas(spec),
+    options: createOptionSchemas(spec.leaderWaitTimeoutMs ?? spec.patienceMs),
     stores: true,
     migrations: raftMigrations,
     remembered: ({ persistent, applied }: RaftState) =>
       createDiskSnapshot(persistent, applied, service),
-    machine: ({ patience: patienceMs, keptEntries, maxState, electionTimeout }) =>
+    machine: ({ patience: leaderWaitTimeoutMs, keptEntries, maxState, electionTimeout }) =>
       fast(
         createRaftMachine(service, {
-          patienceMs,
+          leaderWaitTimeoutMs,
           keptEntries,
           maxStateLength: maxState * MB,
-          ...deriveTimings(electionTimeout, patienceMs),
+          ...deriveTimings(electionTimeout, leaderWaitTimeoutMs),
         }),
       ),
   });

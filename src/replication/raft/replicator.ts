@@ -30,7 +30,7 @@ export interface FollowerResponse {
    */
   received?: number | undefined;
   /** The round of the message that the follower responded to. */
-  answered: number;
+  respondedRound: number;
 }
 
 /** Events that a leader sends to its replicators. */
@@ -116,7 +116,7 @@ export function createReplicator(service: ReplicatedService, tunables: RaftTunab
       }),
       recordResponse: assign(({ context, event }) => {
         assertEvent(event, 'response');
-        const { leader, success, answered } = event;
+        const { leader, success, respondedRound } = event;
         const matchIndex = success
           ? Math.max(context.matchIndex, event.matchIndex)
           : context.matchIndex;
@@ -125,8 +125,9 @@ export function createReplicator(service: ReplicatedService, tunables: RaftTunab
           leader,
           matchIndex,
           nextIndex,
-          isUrgent: nextIndex <= leader.log.last || (context.isUrgent && leader.round > answered),
-          inFlight: context.inFlight.filter((sentRound) => sentRound > answered),
+          isUrgent:
+            nextIndex <= leader.log.last || (context.isUrgent && leader.round > respondedRound),
+          inFlight: context.inFlight.filter((sentRound) => sentRound > respondedRound),
         };
       }),
       rewindNextIndex: assign(({ context, event }) => {

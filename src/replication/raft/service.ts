@@ -124,11 +124,15 @@ export interface Service<R extends Requests = Requests, S = any, P = any> {
    * outcome unknown), even though it definitely wasn't applied. Use this for clients that mishandle
    * a definite rejection.
    */
+  hidesRejection?(command: CommandOf<R>): boolean;
+  /** @deprecated Use `hidesRejection`. */
   hidesRefusal?(command: CommandOf<R>): boolean;
   /**
    * How long a request waits for a leader before it is rejected, in milliseconds. Defaults to 600.
    * Clients created by `connect` wait 700 ms for a response.
    */
+  leaderWaitTimeoutMs?: number;
+  /** @deprecated Use `leaderWaitTimeoutMs`. */
   patienceMs?: number;
   /**
    * Changes the state at a scheduled time, without a request. For example, use it to expire leases.

@@ -22,7 +22,7 @@ export interface RaftTunables {
    * How long a client request waits for a leader before it is rejected, in milliseconds. The
    * service client's default `timeoutMs` is slightly longer.
    */
-  patienceMs: number;
+  leaderWaitTimeoutMs: number;
   /** How long to wait before resending a forwarded request or a repair chunk, in milliseconds. */
   retryMs: number;
   /** Maximum number of entries in one message. */
@@ -51,7 +51,7 @@ export interface RaftTunables {
    * Total size of the retained entries, in characters. The log retains fewer than `keptEntries` if
    * they exceed this size.
    */
-  keptLength: number;
+  retainedLength: number;
   /**
    * Serialized size of the service state, in characters, at which writes that grow it are rejected.
    * A higher value uses more memory.
@@ -75,14 +75,14 @@ export const defaultTunables: RaftTunables = {
   electionMaxMs,
   firstElectionMs: 50,
   helloMs: 200,
-  patienceMs: electionMaxMs, // Usually long enough to elect a new leader.
+  leaderWaitTimeoutMs: electionMaxMs, // Usually long enough to elect a new leader.
   retryMs: electionMinMs,
   maxEntriesPerMessage: 500,
   messageLength: 128 * 1024, // 10 ms at 100 Mbit/s
   maxMessagesInFlight: 8,
   maxWaiting: 10_000,
   keptEntries: 10_000,
-  keptLength: 16 * 1024 * 1024,
+  retainedLength: 16 * 1024 * 1024,
   maxStateLength: 400_000_000, // Node.js limits strings to 536,870,888 characters.
   comparedEntries: 1000,
 };

@@ -24,11 +24,11 @@ it('a link resynchronizes when the peer sends a sync request with a stale acknow
   const { seq } = syncRequest.body;
   const synced = receiveFrom(syncRequest.peer, { seq: 2, ack: seq, has: {} });
   const update = composeGossip(synced, { news: true });
-  expect([synced.isInDoubt, update.body.news?.[0]?.values]).toEqual([false, [7, 8]]);
+  expect([synced.isPeerVersionUnknown, update.body.news?.[0]?.values]).toEqual([false, [7, 8]]);
   // The entries are lost, and the peer's next message may predate its restart.
   expect(receiveFrom(update.peer, { seq: 3, ack: seq - 1, ask: true, has: {} })).toMatchObject({
-    isInDoubt: true,
-    isAsked: true,
+    isPeerVersionUnknown: true,
+    owesSyncResponse: true,
   });
 });
 
@@ -40,9 +40,15 @@ it('a link responds once to sync requests that queued up while the node was star
     ask: true,
   });
   const afterRepeat = receiveFrom(peer, { seq: 2, ...ask });
-  expect(afterRepeat).toMatchObject({ isInDoubt: true, isAsked: false, received: 2 });
+  expect(afterRepeat).toMatchObject({
+    isPeerVersionUnknown: true,
+    owesSyncResponse: false,
+    received: 2,
+  });
   // The response to the first request also covers the repeated request.
-  expect(receiveFrom(afterRepeat, { seq: 3, ack: peer.sent, has: {} }).isInDoubt).toBe(false);
+  expect(receiveFrom(afterRepeat, { seq: 3, ack: peer.sent, has: {} }).isPeerVersionUnknown).toBe(
+    false,
+  );
   time += 600; // The response was lost.
-  expect(receiveFrom(afterRepeat, { seq: 3, ...ask }).isAsked).toBe(true);
+  expect(receiveFrom(afterRepeat, { seq: 3, ...ask }).owesSyncResponse).toBe(true);
 });

@@ -88,7 +88,7 @@ describe('large requests', () => {
 
   it('do not push messages or the retained log past their size limits', () => {
     const scenario = new RaftScenario(
-      createTunedLinKvProgram({ messageLength: 5000, keptLength: 20_000 }),
+      createTunedLinKvProgram({ messageLength: 5000, retainedLength: 20_000 }),
     );
     const play = (...steps: string[]) => steps.flatMap((step) => scenario.step(step));
     play('start 3 disks', 'pass n0 50', 'settle', 'pass n0 100', 'settle');

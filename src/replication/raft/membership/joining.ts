@@ -47,7 +47,8 @@ export function broadcastHello(step: RaftStep): void {
     return;
   }
   if (status === 'learner') return;
-  for (const peer of getRaftPeers(state)) if (!state.heard.has(peer)) sendHello(step, peer, true);
+  for (const peer of getRaftPeers(state))
+    if (!state.peerVersions.has(peer)) sendHello(step, peer, true);
   bootstrapIfReady(step);
 }
 
@@ -94,7 +95,7 @@ export function handleHello(step: RaftStep, event: RaftMessageEvent<'hello'>): v
     changeMembership(step, { status: 'learner' });
   } else if (missingData !== undefined) rejoinAsLearner(step, missingData);
   else {
-    state.heard = state.heard.set(src, body.supports ?? firstVersions);
+    state.peerVersions = state.peerVersions.set(src, body.supports ?? firstVersions);
     bootstrapIfReady(step);
   }
   if (status === 'unknown' && state.persistent.membership.status === 'learner') discardBackup(step);
@@ -138,7 +139,7 @@ function bootstrapIfReady(step: RaftStep): void {
 
 /** Returns whether this node has received `hello` from every peer since it started. */
 export function hasHelloFromAllPeers(state: RaftState): boolean {
-  return getRaftPeers(state).every((peer) => state.heard.has(peer));
+  return getRaftPeers(state).every((peer) => state.peerVersions.has(peer));
 }
 
 /**

@@ -67,7 +67,7 @@ export function migrateState(
 export function withServiceDefaults<R extends Requests, S, P>(
   service: Service<R, S, P>,
 ): ReplicatedService {
-  const { apply, initial, isRead, isStaleRead, hidesRefusal, alarm, ...rest } =
+  const { apply, initial, isRead, isStaleRead, hidesRejection, hidesRefusal, alarm, ...rest } =
     service as unknown as Service;
   const { version = 1, since = {}, migrate = (state: unknown) => state } = rest;
   const previous = rest.previous?.service;
@@ -105,7 +105,7 @@ export function withServiceDefaults<R extends Requests, S, P>(
     since,
     isRead: (command) => callPredicate(isRead, command),
     isStaleRead: (command) => callPredicate(isStaleRead, command),
-    hidesRefusal: (command) => callPredicate(hidesRefusal, command),
+    hidesRefusal: (command) => callPredicate(hidesRejection ?? hidesRefusal, command),
     looksAtTime: ({ type }) => (getOwnProperty(apply, type)?.length ?? 0) > 2,
     dueAt: (state) => {
       try {

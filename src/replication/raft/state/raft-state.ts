@@ -219,7 +219,7 @@ export interface StateSize {
    * Level of the last log message about the size: `warning` near the limit, and `error` at the
    * limit.
    */
-  told: NonNullable<LogEvent['level']>;
+  loggedLevel: NonNullable<LogEvent['level']>;
 }
 
 /**
@@ -346,7 +346,7 @@ export interface RaftState extends Omit<NodeInput, 'kept' | 'memory'> {
   /**
    * The peers that have sent `hello` since this node started, and the versions that each supports.
    */
-  heard: VersionedMap<EndpointId, Versions>;
+  peerVersions: VersionedMap<EndpointId, Versions>;
   /**
    * The last entry known to be durable on each peer. It is sent in `hello`, so that a restarted
    * peer can detect data loss.
@@ -415,7 +415,7 @@ export function createInitialRaftState(
       unreadLength: 0,
       unreadEntries: 0,
       interval: 1,
-      told: 'info',
+      loggedLevel: 'info',
     },
     incoming: null,
     comparison: { own: null, leaders: null, differs: false, divergences: 0 },
@@ -427,7 +427,7 @@ export function createInitialRaftState(
     election: { term: 0, preVote: false, transfer: false, votes: [], clocks: {} },
     timeLag: null,
     leaderState: null,
-    heard: VersionedMap.of(),
+    peerVersions: VersionedMap.of(),
     acknowledged: markBackupAcknowledged(persistent, input.nodeIds),
     commands: NumberedQueue.empty,
     reads: NumberedQueue.empty,

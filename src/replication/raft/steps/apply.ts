@@ -163,11 +163,11 @@ const COMPACTION_RATIO = 3;
  */
 function compactLog(step: RaftStep): void {
   const { persistent, applied, disk } = step.state;
-  const { keptEntries, keptLength } = step.tunables;
+  const { keptEntries, retainedLength } = step.tunables;
   const { log } = persistent;
   const { index } = applied;
   const maxLogLength = getMaxLogLength(step.state);
-  const length = Math.min(keptLength, maxLogLength / 2);
+  const length = Math.min(retainedLength, maxLogLength / 2);
   const base = Math.max(index - keptEntries, log.findBaseForLength(index, length));
   if (base <= log.base) return;
   // A repair replays the entries after the leader's snapshot, so retain them for as long as memory

@@ -59,7 +59,7 @@ export function becomeLeader(step: RaftStep): void {
   const { log } = state.persistent;
   // In a new cluster, the peers' versions are known from `hello`. Otherwise, followers report them
   // in `appended`.
-  const peerVersions = log.last === 0 ? state.heard : undefined;
+  const peerVersions = log.last === 0 ? state.peerVersions : undefined;
   state.leaderId = state.nodeId;
   endRepair(step);
   state.confirmedReads = [];
@@ -192,7 +192,7 @@ export function handleAppendResponse(
   }
   advanceCommitIndex(step);
   if (body.isRepairAck) return;
-  notifyReplicatorOfResponse(step, src, { success, matchIndex, received, answered: round });
+  notifyReplicatorOfResponse(step, src, { success, matchIndex, received, respondedRound: round });
 }
 
 /**

@@ -184,10 +184,11 @@ function scheduleRequestCheck(step: RaftStep): void {
 /** Fails the requests that have timed out, and forwards unanswered requests to the leader again. */
 export function checkPendingRequests(step: RaftStep): void {
   const { state, tunables } = step;
-  const { retryMs, patienceMs } = tunables;
+  const { retryMs, leaderWaitTimeoutMs } = tunables;
   const now = state.now();
   state.requestCheck = { ...state.requestCheck, isDue: false };
-  const waitMs = state.leaderId === null ? patienceMs : Math.max(patienceMs, MAX_WAIT_MS);
+  const waitMs =
+    state.leaderId === null ? leaderWaitTimeoutMs : Math.max(leaderWaitTimeoutMs, MAX_WAIT_MS);
   failRequestsBefore(
     step,
     now - waitMs,
@@ -210,7 +211,7 @@ export function checkPendingRequests(step: RaftStep): void {
 /**
  * Fails all requests that arrived at or before `time`. A command that was already forwarded may
  * still be applied, so it gets `indeterminateCode`. Other requests get `temporarily-unavailable`,
- * unless the service's `hidesRefusal` applies.
+ * unless the service's `hidesRejection` applies.
  */
 function failRequestsBefore(
   step: RaftStep,

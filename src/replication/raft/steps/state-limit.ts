@@ -76,8 +76,8 @@ export function logStateSizeChange(step: RaftStep): void {
   const { length, limit } = size;
   const isLarge = length >= WARNING_THRESHOLD * limit;
   const level = isStateFull(step.state) ? 'error' : isLarge ? 'warning' : 'info';
-  if (level === size.told) return;
-  step.state.size = { ...size, told: level };
+  if (level === size.loggedLevel) return;
+  step.state.size = { ...size, loggedLevel: level };
   const formattedLimit = formatLimit(size);
   const messages = {
     info: `The state is no longer near its size limit of ${formattedLimit}`,
