@@ -90,15 +90,15 @@ export async function runChallengeCommand(
 function suggestNextChallenge({ id }: Challenge): string {
   const next = challenges[challenges.findIndex((challenge) => challenge.id === id) + 1];
   if (!next) return 'That was the last challenge.';
-  return `Next challenge: ${next.id}, ${next.title}: ${next.asks}. Run: ${commandLine} challenge ${next.id} --bin …`;
+  return `Next challenge: ${next.id}, ${next.title}: ${next.goal}. Run: ${commandLine} challenge ${next.id} --bin …`;
 }
 
 function listChallenges(): void {
   const attempts = readAttempts(DEFAULT_STORE);
-  for (const { id, title, asks, workload, runs, bounds = [] } of challenges) {
+  for (const { id, title, goal, workload, runs, bounds = [] } of challenges) {
     const attempt = attempts[id];
     const state = attempt ? (attempt.passed ? '[passed] ' : '[failed] ') : '';
-    print(`${id.padEnd(4)}${state}${title}: ${asks}`);
+    print(`${id.padEnd(4)}${state}${title}: ${goal}`);
     for (const run of runs) print(`      test -w ${workload} ${formatOptionFlags(run).join(' ')}`);
     const limits = bounds.map(({ metric, below, unit }) =>
       `${metric} < ${below} ${unit ?? ''}`.trimEnd(),

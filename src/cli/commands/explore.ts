@@ -77,10 +77,10 @@ export async function runExploreCommand(
   const seeds = Array.from({ length: flags.runs }, (_, index) =>
     getSeedForRun(options.seed, index),
   );
-  const ownWorkload = findWorkloadModule(String(options.workload));
+  const customWorkload = findWorkloadModule(String(options.workload));
   if (flags.out) save(flags.out, emptyExploration); // Fail early if the file is not writable.
   const startedAt = performance.now();
-  const task = { options, seeds, builtNode, args, ownWorkload };
+  const task = { options, seeds, builtNode, args, customWorkload };
   const { exploration, failure } = await exploreWithProgress(task, flags);
   const seconds = (performance.now() - startedAt) / 1000;
   const missing = seeds.length - exploration.runs;

@@ -29,7 +29,7 @@ function createNumberParser(schema: TSchema): (text: string) => number {
 export const parsePositive = createNumberParser(Type.Number({ exclusiveMinimum: 0 }));
 
 /** Parses a non-negative time into seconds. Accepts a unit, such as `500ms`. */
-export const parseMoment = createNumberParser(Type.Number({ title: 's', minimum: 0 }));
+export const parseTime = createNumberParser(Type.Number({ title: 's', minimum: 0 }));
 
 /** A duration in seconds, or with a unit. */
 export const parseDuration = createNumberParser(Type.Number({ title: 's', exclusiveMinimum: 0 }));

@@ -37,7 +37,7 @@ export interface PerformedTest {
   folder: string;
   text: string;
   /** Findings and their causes. */
-  trouble: readonly Row[];
+  findingRows: readonly Row[];
 }
 
 /**
@@ -117,11 +117,11 @@ export async function performTest(
     screen: stdoutScreen,
     isShort: true,
   });
-  const trouble = [
+  const findingRows = [
     ...buildShortFindingRows(results, createNodeNames(options), isStrict),
     ...causes,
   ];
-  return { verdict, outcome, folder: store.folder, text, trouble };
+  return { verdict, outcome, folder: store.folder, text, findingRows };
 }
 
 /** The `next` rows under a verdict: the suggested command, and the one that opens the report. */

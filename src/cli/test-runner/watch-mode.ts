@@ -113,7 +113,7 @@ async function runAndSummarize(
 ): Promise<string> {
   const time = new Date().toLocaleTimeString('sv-SE');
   try {
-    const { verdict, folder, trouble, outcome } = await perform();
+    const { verdict, folder, findingRows, outcome } = await perform();
     const first = formatVerdictHeadline(verdict['valid?'], time, stdoutScreen);
     const { results } = outcome;
     const challengeSpec = challenge === undefined ? {} : findChallenge(challenge);
@@ -123,7 +123,7 @@ async function runAndSummarize(
     );
     if (verdict['valid?'] === true && missed.length === 0) return first;
     const targets = missed.map((text): Row => [`failed ${challenge}`, text, 'bad']);
-    const rows: Row[] = [...trouble, ...targets, ['report', `${folder}/report.html`, 'copy']];
+    const rows: Row[] = [...findingRows, ...targets, ['report', `${folder}/report.html`, 'copy']];
     return `${first}\n\n${formatSummaryRows(rows, stdoutScreen)}\n`;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

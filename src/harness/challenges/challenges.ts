@@ -19,7 +19,7 @@ export interface Challenge {
   id: string;
   title: string;
   /** A short description of the goal. */
-  asks: string;
+  goal: string;
   workload: string;
   /** The options for each test. Every test must pass. */
   runs: readonly Omit<GivenOptions, 'workload'>[];
@@ -74,42 +74,42 @@ export const challenges: readonly Challenge[] = [
   {
     id: '1',
     title: 'Echo',
-    asks: 'reply with the payload of each request',
+    goal: 'reply with the payload of each request',
     workload: 'echo',
     runs: [{ nodeCount: 1, timeLimit: 10 }],
   },
   {
     id: '2',
     title: 'Unique IDs',
-    asks: 'generate globally unique IDs and stay available during partitions',
+    goal: 'generate globally unique IDs and stay available during partitions',
     workload: 'unique-ids',
     runs: [{ nodeCount: 3, timeLimit: 30, rate: 1000, ...partitionOptions }],
   },
   {
     id: '3a',
     title: 'Broadcast, one node',
-    asks: 'store broadcast values and return them on read',
+    goal: 'store broadcast values and return them on read',
     workload: 'broadcast',
     runs: [{ nodeCount: 1, timeLimit: 20, rate: 10 }],
   },
   {
     id: '3b',
     title: 'Broadcast, many nodes',
-    asks: 'propagate each value to all nodes',
+    goal: 'propagate each value to all nodes',
     workload: 'broadcast',
     runs: [{ nodeCount: 5, timeLimit: 20, rate: 10 }],
   },
   {
     id: '3c',
     title: 'Broadcast under partitions',
-    asks: 'propagate each value to all nodes despite network partitions',
+    goal: 'propagate each value to all nodes despite network partitions',
     workload: 'broadcast',
     runs: [{ nodeCount: 5, timeLimit: 20, rate: 10, nemesis: ['partition'] }],
   },
   {
     id: '3d',
     title: 'Efficient broadcast, part I',
-    asks: 'meet targets for message count and latency',
+    goal: 'meet targets for message count and latency',
     workload: 'broadcast',
     runs: [efficientBroadcastOptions],
     bounds: [
@@ -121,7 +121,7 @@ export const challenges: readonly Challenge[] = [
   {
     id: '3e',
     title: 'Efficient broadcast, part II',
-    asks: 'send even fewer messages, with a higher latency limit',
+    goal: 'send even fewer messages, with a higher latency limit',
     workload: 'broadcast',
     runs: [efficientBroadcastOptions],
     bounds: [
@@ -133,28 +133,28 @@ export const challenges: readonly Challenge[] = [
   {
     id: '4',
     title: 'Grow-only counter',
-    asks: 'build a stateless counter on seq-kv whose final reads are correct',
+    goal: 'build a stateless counter on seq-kv whose final reads are correct',
     workload: 'g-counter',
     runs: [{ nodeCount: 3, timeLimit: 20, rate: 100, nemesis: ['partition'] }],
   },
   {
     id: '5a',
     title: 'Kafka-style log, one node',
-    asks: 'implement append-only logs that preserve order and lose no messages',
+    goal: 'implement append-only logs that preserve order and lose no messages',
     workload: 'kafka',
     runs: [{ nodeCount: 1, ...highLoadOptions }],
   },
   {
     id: '5b',
     title: 'Kafka-style log, many nodes',
-    asks: 'share the logs between nodes by using lin-kv',
+    goal: 'share the logs between nodes by using lin-kv',
     workload: 'kafka',
     runs: [{ nodeCount: 2, ...highLoadOptions }],
   },
   {
     id: '5c',
     title: 'Efficient Kafka-style log',
-    asks: 'improve on the message count, latency, and availability of 5b (no fixed targets)',
+    goal: 'improve on the message count, latency, and availability of 5b (no fixed targets)',
     workload: 'kafka',
     runs: [{ nodeCount: 2, ...highLoadOptions }],
     baselineId: '5b',
@@ -162,7 +162,7 @@ export const challenges: readonly Challenge[] = [
   {
     id: '6a',
     title: 'Transactions, one node',
-    asks: 'implement totally available, read-uncommitted transactions',
+    goal: 'implement totally available, read-uncommitted transactions',
     workload: 'txn-rw-register',
     runs: [
       { nodeCount: 1, ...createTransactionOptions('read-uncommitted'), availability: 'total' },
@@ -171,7 +171,7 @@ export const challenges: readonly Challenge[] = [
   {
     id: '6b',
     title: 'Transactions, read uncommitted',
-    asks: 'replicate writes and stay totally available during partitions',
+    goal: 'replicate writes and stay totally available during partitions',
     workload: 'txn-rw-register',
     runs: [
       { nodeCount: 2, ...createTransactionOptions('read-uncommitted') },
@@ -181,7 +181,7 @@ export const challenges: readonly Challenge[] = [
   {
     id: '6c',
     title: 'Transactions, read committed',
-    asks: 'prevent aborted and intermediate reads, even during partitions',
+    goal: 'prevent aborted and intermediate reads, even during partitions',
     workload: 'txn-rw-register',
     runs: [{ nodeCount: 2, ...createTransactionOptions('read-committed'), ...partitionOptions }],
   },

@@ -40,7 +40,7 @@ export async function rerunWithoutFaults(
   );
   const [first] = finding?.evidence ?? [];
   if (schedule.length === 0 || !original || !finding || !first) return results;
-  const getSuspectedFaults = (item: Evidence) => findCause(item)?.blames ?? [];
+  const getSuspectedFaults = (item: Evidence) => findCause(item)?.suspectedFaults ?? [];
   const suspectedFaults = getSuspectedFaults(first);
   const budget = new Budget(LIMITS);
   const operations = extractOperations(events, options);

@@ -21,7 +21,7 @@ export interface ExploreTask {
   builtNode: string;
   args: string[];
   /** The module that defines the workload, if the workload is a custom one. */
-  ownWorkload: WorkloadModule | undefined;
+  customWorkload: WorkloadModule | undefined;
   /** Whether to skip the remaining seeds after a run fails. */
   failFast?: boolean;
 }
@@ -42,8 +42,8 @@ export interface ExploredRun {
 /** The cached node program. All tasks of a thread test the same node. */
 let cachedProgram: NodeProgram | undefined;
 
-function loadProgram({ builtNode, args, ownWorkload }: ExploreTask): NodeProgram {
-  if (ownWorkload) loadBuiltWorkload(ownWorkload);
+function loadProgram({ builtNode, args, customWorkload }: ExploreTask): NodeProgram {
+  if (customWorkload) loadBuiltWorkload(customWorkload);
   cachedProgram ??= parseNodeArguments(loadBuiltNode(builtNode), args);
   return cachedProgram;
 }

@@ -20,7 +20,7 @@ const RESULT_LIMITS = { items: 24, text: 600 };
 /** Builds the data for a run's report page, with local paths redacted. */
 export function buildReport(
   run: RunFolder,
-  { span, operations, messages, values, inQuestion }: RecordedRun,
+  { span, operations, messages, values, inEvidence }: RecordedRun,
   findCause: FindCause,
   logs: NodeLog[] = [],
 ): ReportData {
@@ -32,7 +32,7 @@ export function buildReport(
   const failedAt =
     run.end === 'failed'
       ? { from: span.to, to: span.to }
-      : getFailureTimeSpan(diagrams[0], inQuestion);
+      : getFailureTimeSpan(diagrams[0], inEvidence);
   const data: ReportData = {
     run: {
       name: run.name,
@@ -51,13 +51,13 @@ export function buildReport(
       ),
       options: { disk: run.options.disk, latency: run.options.latency },
     },
-    told: resultSummary,
+    headline: resultSummary,
     options: listEffectiveOptions(run.options, run.isSimulated),
     ...(run.next && { next: run.next }),
     ...(run.play && { play: run.play }),
     summary: buildOutcomeRows({ ...run, loadSeconds: toSeconds(span.to) }, testOptions),
     results: truncateResults(results),
-    pictures: diagrams,
+    diagrams,
     ...(failedAt && { failedAt }),
     faults: schedule.map(toFaultBand).filter(({ from }) => from < span.to),
     ...(schedule.length > 0 && { effects: describeFaultEffects(results.nemesis?.affected ?? {}) }),
@@ -76,13 +76,13 @@ export function buildReport(
  */
 function getFailureTimeSpan(
   diagram: FindingDiagram | undefined,
-  inQuestion: RecordedRun['inQuestion'],
+  inEvidence: RecordedRun['inEvidence'],
 ): ReportData['failedAt'] {
-  if (!diagram || diagram.picture.kind === 'way') return undefined;
+  if (!diagram || diagram.picture.kind === 'propagation') return undefined;
   const events = getEvidenceEvents({ picture: diagram.picture });
   const invalidEvents = events.filter(({ isWrong }) => isWrong);
   const times = (invalidEvents.length > 0 ? invalidEvents : events)
-    .flatMap(({ event }) => inQuestion.get(event) ?? [])
+    .flatMap(({ event }) => inEvidence.get(event) ?? [])
     .flatMap(({ invokedAt, endedAt }) => [invokedAt, endedAt ?? invokedAt]);
   return times.length > 0 ? { from: Math.min(...times), to: Math.max(...times) } : undefined;
 }

@@ -58,5 +58,5 @@ function findServiceMisuse(recording: RecordedRun, run: SavedRunRecord): Finding
       : [...findLostItems(calls, overwrites), ...findStaleServiceReads(recording, run)]),
     ...findFutileCasRetries(calls),
   ];
-  return calls.isWhole ? findings.filter(({ count }) => count > 0) : [];
+  return calls.isComplete ? findings.filter(({ count }) => count > 0) : [];
 }

@@ -25,7 +25,7 @@ export function buildFindingDiagrams(
   const indexByText = new Map(values?.list.map(({ text }, valueIndex) => [text, valueIndex]));
   const getPropagationDiagram = (value: unknown): PropagationData | undefined => {
     const valueIndex = indexByText.get(JSON.stringify(value));
-    return valueIndex === undefined ? undefined : { kind: 'way', value: valueIndex };
+    return valueIndex === undefined ? undefined : { kind: 'propagation', value: valueIndex };
   };
   return findings
     .flatMap(({ type, problem, sentence, maelstrom, evidence, count }) =>
@@ -36,14 +36,14 @@ export function buildFindingDiagrams(
             const picture = item.picture ?? getPropagationDiagram(value);
             if (!picture) return [];
             const finding = maelstrom === true ? `${problem} ${NON_FAILING_NOTE}` : problem;
-            const { blames: _, ...cause } = findCause(item) ?? {};
+            const { suspectedFaults: _, ...cause } = findCause(item) ?? {};
             // The verdict already includes the description and first cause of the first piece of
             // evidence.
             const isInVerdict = type === verdictType && index === 0 && sentence !== undefined;
             const causes = [...precededBy.slice(isInVerdict ? 1 : 0), ...asks];
             // A cycle diagram shows the remaining reasons as transactions and edges.
             const reasons = picture.kind === 'cycle' ? why.slice(0, 1) : why;
-            const words = [
+            const caption = [
               ...(type === verdictType ? [] : [finding]),
               ...(isInVerdict ? [] : reasons),
               ...causes,
@@ -53,7 +53,7 @@ export function buildFindingDiagrams(
                 finding: type,
                 name: getDiagramLabel(item, picture),
                 count,
-                words: [...new Set(words)],
+                caption: [...new Set(caption)],
                 picture,
                 ...('operations' in cause && { cause: cause as Cause }),
               },
@@ -66,9 +66,9 @@ export function buildFindingDiagrams(
 }
 
 /** Disambiguates diagrams that have the same name by appending the index of their first event. */
-function disambiguateNames(pictures: FindingDiagram[]): FindingDiagram[] {
-  return pictures.map((diagram) => {
-    const isUnique = pictures.every((other) => other === diagram || other.name !== diagram.name);
+function disambiguateNames(diagrams: FindingDiagram[]): FindingDiagram[] {
+  return diagrams.map((diagram) => {
+    const isUnique = diagrams.every((other) => other === diagram || other.name !== diagram.name);
     const event = getFirstEvent(diagram.picture);
     return isUnique || event === undefined
       ? diagram
@@ -86,7 +86,7 @@ function getDiagramLabel(
   { key, log, value }: Evidence,
   picture: AnomalyDiagram | PropagationData,
 ): string {
-  if (picture.kind === 'way') return `value ${JSON.stringify(value)}`;
+  if (picture.kind === 'propagation') return `value ${JSON.stringify(value)}`;
   if (picture.kind === 'log') {
     const invalidMessages = picture.rows.flatMap(({ isWrong, message }) =>
       isWrong ? message : [],

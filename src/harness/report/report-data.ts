@@ -13,7 +13,7 @@ export type Microseconds = number;
 export interface ReportData {
   run: RunInfo;
   /** A short summary of the result. */
-  told: ResultSummary;
+  headline: ResultSummary;
   /** The options that affected the run, formatted with their units. */
   options: Row[];
   next?: NextStep;
@@ -24,7 +24,7 @@ export interface ReportData {
   /** The checker results, with long lists truncated. */
   results: Results;
   /** Diagrams of the findings. */
-  pictures: FindingDiagram[];
+  diagrams: FindingDiagram[];
   /** The time span of the invalid operation, or the time at which the test was aborted. */
   failedAt?: { from: Microseconds; to: Microseconds };
   faults: FaultBand[];
@@ -52,7 +52,7 @@ export interface FindingDiagram {
    * Caption sentences that describe the anomaly and its cause, except for text that is already in
    * the verdict.
    */
-  words: string[];
+  caption: string[];
   picture: AnomalyDiagram | PropagationData;
   /** The related operations, faults, and messages, if any were recorded. */
   cause?: Cause;
@@ -97,7 +97,7 @@ export type CauseMessage = Pick<
  * A diagram of how a value propagated through the cluster, drawn from the messages that carried it.
  */
 export interface PropagationData {
-  kind: 'way';
+  kind: 'propagation';
   /** The value's index in `ReportData.values.list`. */
   value: number;
 }
@@ -171,9 +171,9 @@ export interface RecordedOperation {
 export interface RecordedOperations {
   /** The sampled operations, in order of completion. */
   list: RecordedOperation[];
-  /** Total number of operations. `list` contains one in every `oneIn` of them. */
+  /** Total number of operations. `list` contains one in every `sampleInterval` of them. */
   total: number;
-  oneIn: number;
+  sampleInterval: number;
 }
 
 export interface RecordedMessage {
@@ -192,7 +192,7 @@ export interface RecordedMessage {
    * The values in this message that the receiver did not have yet, as indexes into
    * `ReportData.values.list`.
    */
-  news?: number[];
+  newValues?: number[];
 }
 
 export interface RecordedMessages {
@@ -200,9 +200,9 @@ export interface RecordedMessages {
   list: RecordedMessage[];
   /** Number of messages omitted because they were sent before the diagram's start time. */
   before: number;
-  /** Number of messages since the start time. `list` contains one in every `oneIn` of them. */
+  /** Number of messages since the start time. `list` contains one in every `sampleInterval` of them. */
   total: number;
-  oneIn: number;
+  sampleInterval: number;
 }
 
 /** A value that a client added, and how it propagated. */
@@ -224,7 +224,7 @@ export interface RecordedValue {
    * The indexes of the nodes whose last read omitted the value. Set only if a finding refers to the
    * value.
    */
-  lackedBy?: number[];
+  missingFrom?: number[];
   /** Whether a final read contained the string form of the value, such as `"3"` for `3`. */
   isText?: boolean;
 }

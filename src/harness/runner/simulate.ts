@@ -70,15 +70,18 @@ export async function runSimulation(simulation: Simulation): Promise<SimulationO
   const { operations: _, ...baseOptions } = simulation.options;
   const nodeCount = Math.min(baseOptions.nodeCount, COMPARED_NODES);
   const options = { ...baseOptions, nodeCount, schedule: [] };
-  const { areApart, isDeterministic } = await getSimulationMode(program, async (isolateModules) => {
-    const prefix = new HistoryPrefix();
-    const onStep = (running: RunningSimulation) => {
-      if (prefix.isWhole) running.interrupt();
-    };
-    await run({ options, program, journals: [prefix], onStep }, isolateModules);
-    return prefix;
-  });
-  const outcome = await run(simulation, areApart);
+  const { areModulesIsolated, isDeterministic } = await getSimulationMode(
+    program,
+    async (isolateModules) => {
+      const prefix = new HistoryPrefix();
+      const onStep = (running: RunningSimulation) => {
+        if (prefix.isComplete) running.interrupt();
+      };
+      await run({ options, program, journals: [prefix], onStep }, isolateModules);
+      return prefix;
+    },
+  );
+  const outcome = await run(simulation, areModulesIsolated);
   const { results, end } = outcome;
   const isUnreliable = !isDeterministic && results['valid?'] === true && end === 'completed';
   return isUnreliable ? { ...outcome, results: markNondeterministic(results) } : outcome;
@@ -87,9 +90,12 @@ export async function runSimulation(simulation: Simulation): Promise<SimulationO
 /**
  * Runs one simulation, without the determinism check.
  *
- * @param areApart Whether each node loads its own instance of the node module.
+ * @param areModulesIsolated Whether each node loads its own instance of the node module.
  */
-async function run(simulation: Simulation, areApart: boolean): Promise<SimulationOutcome> {
+async function run(
+  simulation: Simulation,
+  areModulesIsolated: boolean,
+): Promise<SimulationOutcome> {
   const { options, program, journals = [], onLog, inspect, onStep } = simulation;
   enableAsyncSandboxes();
   const clock = new SimulatedClock();
@@ -100,7 +106,7 @@ async function run(simulation: Simulation, areApart: boolean): Promise<Simulatio
   const wallClocks = new ClockSkewTracker();
   const host = new MachineHost({
     program,
-    areApart,
+    areModulesIsolated,
     clock,
     random: random.nodes,
     disks,
@@ -197,7 +203,7 @@ interface SimulationMode {
   /**
    * Whether each node needs its own instance of the module, as it would have in a separate process.
    */
-  areApart: boolean;
+  areModulesIsolated: boolean;
   /** Whether the same seed produces the same history. */
   isDeterministic: boolean;
 }
@@ -218,7 +224,7 @@ const NONDETERMINISM_MESSAGE =
  */
 async function getSimulationMode(
   program: NodeProgram,
-  runTrial: (areApart: boolean) => Promise<HistoryPrefix>,
+  runTrial: (areModulesIsolated: boolean) => Promise<HistoryPrefix>,
 ): Promise<SimulationMode> {
   const mode =
     modeByMachine.get(program.machine) ?? (await detectSimulationMode(program, runTrial));
@@ -228,13 +234,13 @@ async function getSimulationMode(
 
 async function detectSimulationMode(
   { another }: NodeProgram,
-  runTrial: (areApart: boolean) => Promise<HistoryPrefix>,
+  runTrial: (areModulesIsolated: boolean) => Promise<HistoryPrefix>,
 ): Promise<SimulationMode> {
   const sharedRun = await runTrial(false);
   const secondRun = await runTrial(another !== undefined);
-  if (secondRun.equals(sharedRun)) return { areApart: false, isDeterministic: true };
-  if (!another) return { areApart: false, isDeterministic: false };
-  return { areApart: true, isDeterministic: (await runTrial(true)).equals(secondRun) };
+  if (secondRun.equals(sharedRun)) return { areModulesIsolated: false, isDeterministic: true };
+  if (!another) return { areModulesIsolated: false, isDeterministic: false };
+  return { areModulesIsolated: true, isDeterministic: (await runTrial(true)).equals(secondRun) };
 }
 
 /** Records the first `COMPARED_EVENTS` events of a history, for comparison between runs. */
@@ -242,10 +248,10 @@ class HistoryPrefix implements Journal {
   readonly #events: string[] = [];
 
   add(event: HistoryEvent): void {
-    if (!this.isWhole) this.#events.push(JSON.stringify(event));
+    if (!this.isComplete) this.#events.push(JSON.stringify(event));
   }
 
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return this.#events.length === COMPARED_EVENTS;
   }
 

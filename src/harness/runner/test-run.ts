@@ -135,7 +135,7 @@ export class TestRun {
       options,
       schedule,
       getCpuTimeMs: (node) => this.#cluster.getCpuTimeMs(node),
-      unreadInputMsOf: (node) => this.#cluster.getUnreadInputMs(node),
+      getUnreadInputMs: (node) => this.#cluster.getUnreadInputMs(node),
     });
     this.#journals = [
       this.#counts,

@@ -3,8 +3,8 @@
  * second item and halves the sampling rate.
  */
 export class EvenSample<T> {
-  /** The sampling interval: one of every `oneIn` items is stored. */
-  oneIn = 1;
+  /** The sampling interval: one of every `sampleInterval` items is stored. */
+  sampleInterval = 1;
   total = 0;
   readonly #max: number;
   readonly #items = new Map<number, T>();
@@ -23,7 +23,7 @@ export class EvenSample<T> {
    * @param isPinned Whether to store the item regardless of the sampling rate and limit.
    */
   add(id: number, create: () => T, isPinned = false): void {
-    const isSampled = this.total++ % this.oneIn === 0;
+    const isSampled = this.total++ % this.sampleInterval === 0;
     if (isPinned) this.#pinned.set(id, create());
     else if (isSampled) this.#items.set(id, create());
     if (this.#items.size > this.#max) this.#downsample();
@@ -40,7 +40,7 @@ export class EvenSample<T> {
   }
 
   #downsample(): void {
-    this.oneIn *= 2;
+    this.sampleInterval *= 2;
     let position = 0;
     for (const id of this.#items.keys()) if (position++ % 2 === 1) this.#items.delete(id);
   }

@@ -75,8 +75,9 @@ export function useReportState(data: ReportData): ReportState {
   }, [data]);
   const { table, span } = derived;
   const initialView = useMemo(() => {
-    const firstDiagram = data.pictures[0]?.picture;
-    if (firstDiagram?.kind === 'way') return getPropagationRange(firstDiagram.value, data, span);
+    const firstDiagram = data.diagrams[0]?.picture;
+    if (firstDiagram?.kind === 'propagation')
+      return getPropagationRange(firstDiagram.value, data, span);
     const { from, to } = data.failedAt ?? {};
     const failureRange = from !== undefined && {
       from: toSeconds(from),

@@ -44,7 +44,7 @@ function measureComponent(size) {
   const graph = buildRingGraph(size);
   const { ms, value, heapMiB } = timed(() => findCycles(graph));
   const classes = value.cycles.map(({ kind }) => kind);
-  const undecidedClasses = value.givenUp.map(({ kind }) => kind);
+  const undecidedClasses = value.incompleteSearches.map(({ kind }) => kind);
   return [
     'one component',
     String(size),

@@ -10,10 +10,13 @@ const createSample = (count: number, isPinned: (number: number) => boolean = () 
 it.each([0, 1, 100, 101, 250, 10_000, 12_345])(
   'EvenSample retains a bounded, evenly spaced sample of %s items',
   (count) => {
-    const { list, total, oneIn } = createSample(count);
+    const { list, total, sampleInterval } = createSample(count);
     expect(total).toBe(count);
     expect(list).toEqual(
-      Array.from({ length: Math.ceil(count / oneIn) }, (_, index) => index * oneIn),
+      Array.from(
+        { length: Math.ceil(count / sampleInterval) },
+        (_, index) => index * sampleInterval,
+      ),
     );
     expect(list.length).toBeLessThanOrEqual(100);
     expect(list.length).toBeGreaterThanOrEqual(Math.min(count, 50));

@@ -422,8 +422,8 @@ describe('the list of runs in the viewer', () => {
       const [, packed = ''] = /id="report-data">([^<]+)/.exec(text) ?? [];
       return JSON.parse(gunzipSync(Buffer.from(packed, 'base64')).toString());
     };
-    const { told, runs, others } = await getReportData(page);
-    expect(told).toEqual([
+    const { summaryLines, runs, others } = await getReportData(page);
+    expect(summaryLines).toEqual([
       'The runs are identical until 0.00 s. Then c0 sends echo to n0 in both runs, but the contents differ.',
     ]);
     expect(runs.map((comparedRun: { address: string }) => comparedRun.address)).toEqual([
@@ -432,7 +432,7 @@ describe('the list of runs in the viewer', () => {
     ]);
     expect(others).toHaveLength(3);
     const chosen = await getReportData(`${page}&with=echo/20260107T000000.000Z`);
-    expect(chosen.told.at(-1)).toMatch(/^The runs used different options: rate/);
+    expect(chosen.summaryLines.at(-1)).toMatch(/^The runs used different options: rate/);
     for (const path of ['/compare', '/compare?run=echo/x', `${page}&with=../x`]) {
       expect((await fetchRaw(path)).status).toBe(404);
     }

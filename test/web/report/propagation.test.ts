@@ -24,13 +24,13 @@ test('the propagation range is narrow if the value spread quickly', () => {
 });
 
 test('the propagation range ends after the last lost message that carried the value', () => {
-  const lost = { src: 'n0', sentAt: 3e6, arrivedAt: [], news: [0] };
+  const lost = { src: 'n0', sentAt: 3e6, arrivedAt: [], newValues: [0] };
   const { to } = getPropagationRange(0, run([0, null], [lost]), span);
   expect([to > 3, to < 4]).toEqual([true, true]);
 });
 
 test('the propagation range ends after the kill of the only node that had the value', () => {
-  const lost = { src: 'n0', sentAt: 1.1e6, arrivedAt: [], news: [0] };
+  const lost = { src: 'n0', sentAt: 1.1e6, arrivedAt: [], newValues: [0] };
   const killed = { ...run([0, null], [lost]) };
   killed.faults = [{ kind: 'kill', nodes: ['n0'], from: 3e6, to: 5e6, text: 'nodes n0' }];
   const { to } = getPropagationRange(0, killed, span);

@@ -32,7 +32,7 @@ export interface LinearizabilityViolation {
    */
   fitsAfter?: number;
   /** The explanation as sentences. */
-  words: string[];
+  sentences: string[];
 }
 
 /** Maximum number of possible states to list. */
@@ -82,7 +82,7 @@ export function explainViolation(
     ...(fitsAfter !== undefined && { fitsAfter }),
   };
   const next = fitsAfter === undefined ? undefined : order[fitsAfter];
-  return { ...explanation, words: describeViolation(failed, explanation, misfit, next) };
+  return { ...explanation, sentences: describeViolation(failed, explanation, misfit, next) };
 }
 
 function compareByCall(operations: readonly TimedOperation[]) {
@@ -155,22 +155,22 @@ function describeViolation(
     return `${model.describe(input, output)} (${place}, client ${process})`;
   };
   const { states, pending, order } = explanation;
-  const words = [
+  const sentences = [
     `${name(misfit)} cannot be linearized.`,
     `When it returned, the ${model.name} could only be ${formatWordList(states, 'or')}${describePending(pending.length)}.`,
   ];
   if (explanation.fitsAfter === undefined) {
-    words.push(
+    sentences.push(
       order.length === 0
         ? 'No operation took effect before it.'
         : `It is not valid at any point in the longest linearization found (length ${order.length}).`,
     );
   } else if (next !== undefined) {
-    words.push(
+    sentences.push(
       `It was last valid before ${name(next)}, but ${describeConflict(failed, misfit, next)}.`,
     );
   }
-  return words;
+  return sentences;
 }
 
 function describePending(pendingCount: number): string {

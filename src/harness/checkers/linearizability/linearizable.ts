@@ -188,6 +188,6 @@ function summarizeViolation(
 }
 
 function getReasons(part: PartitionVerdict): readonly string[] {
-  if (part.valid === false) return part.explanation.words;
+  if (part.valid === false) return part.explanation.sentences;
   return part.valid === 'unknown' ? [part.reason] : [];
 }

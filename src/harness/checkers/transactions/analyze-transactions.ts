@@ -30,9 +30,9 @@ export interface TransactionAnalysis {
   /** The finding for clients that never saw each other's writes. */
   unseen: Suspicion;
   /** The cycle types whose search hit its limit, with the size of the component being searched. */
-  givenUp: { type: string; transactions: number }[];
+  incompleteSearches: { type: string; transactions: number }[];
   /** Why Maelstrom's checker can't reach a verdict, if it can't. */
-  maelstromGivesUp?: string | undefined;
+  maelstromUnknownReason?: string | undefined;
 }
 
 /**
@@ -48,7 +48,7 @@ export interface TransactionAnalysis {
 export function analyzeTransactions<R>(
   workload: TransactionWorkload<R>,
   transactions: readonly Transaction<R>[],
-  { time, promises }: { time: TimeOrder; promises: VersionGuarantees },
+  { time, guarantees }: { time: TimeOrder; guarantees: VersionGuarantees },
 ): TransactionAnalysis {
   const anomalies = new AnomalyCollector(workload.write);
   for (const transaction of transactions) {
@@ -57,7 +57,11 @@ export function analyzeTransactions<R>(
     anomalies.record('altered-reply', () => ({ transactions: [transaction], problem }), true);
   }
   const history: IndexedHistory<R> = { transactions, writes: indexWrites(transactions) };
-  const { elle, strict = elle, elleGivesUp } = workload.analyze(history, anomalies, promises);
+  const {
+    elle,
+    strict = elle,
+    elleUnknownReason,
+  } = workload.analyze(history, anomalies, guarantees);
   findReadAnomalies(workload, history, anomalies);
   findLostUpdates(workload, history, anomalies);
 
@@ -66,7 +70,7 @@ export function analyzeTransactions<R>(
     dependencies.link(graph);
     if (time === 'realtime') linkRealTime(graph, transactions);
     if (time === 'process') linkSessions(graph, transactions, isStricter);
-    const { cycles, givenUp } = findCycles(graph.build());
+    const { cycles, incompleteSearches } = findCycles(graph.build());
     for (const cycle of cycles) {
       const members = cycle.vertices.map((vertex) => transactions[vertex] as Transaction<R>);
       const createAnomaly = () => ({
@@ -76,11 +80,11 @@ export function analyzeTransactions<R>(
       });
       anomalies.record(getAnomalyType(cycle, time), createAnomaly, isStricter);
     }
-    const undecidedTypes = givenUp.map(({ transactions: size, ...wanted }) => ({
+    const undecidedTypes = incompleteSearches.map(({ transactions: size, ...wanted }) => ({
       type: getAnomalyType(wanted, time),
       transactions: size,
     }));
-    return { isEmpty: graph.edgeCount === 0, givenUp: undecidedTypes };
+    return { isEmpty: graph.edgeCount === 0, incompleteSearches: undecidedTypes };
   };
   const first = search(elle, false);
   const second = strict !== elle || time === 'process' ? search(strict, true) : first;
@@ -88,8 +92,8 @@ export function analyzeTransactions<R>(
     anomalies,
     unseen: findUnseenWrites(workload, history),
     isEmpty: { maelstrom: first.isEmpty, strict: second.isEmpty },
-    givenUp: first.givenUp,
-    maelstromGivesUp: elleGivesUp,
+    incompleteSearches: first.incompleteSearches,
+    maelstromUnknownReason: elleUnknownReason,
   };
 }
 

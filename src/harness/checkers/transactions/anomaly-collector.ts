@@ -36,7 +36,7 @@ interface Anomaly {
    */
   steps?: readonly CycleStep[];
   /** Whether `problem` already describes the edges. */
-  tellsSteps?: boolean;
+  describesSteps?: boolean;
 }
 
 /**
@@ -82,7 +82,7 @@ export class AnomalyCollector {
   }
 
   #toEvidence(anomaly: Anomaly): Evidence {
-    const { transactions, problem, key: anomalyKey, version, steps = [], tellsSteps } = anomaly;
+    const { transactions, problem, key: anomalyKey, version, steps = [], describesSteps } = anomaly;
     const picture: CycleDiagramData = {
       kind: 'cycle',
       ...(anomalyKey !== undefined && { key: String(anomalyKey) }),
@@ -114,7 +114,7 @@ export class AnomalyCollector {
     return {
       why: [
         problem,
-        ...(tellsSteps ? [] : steps).map(
+        ...(describesSteps ? [] : steps).map(
           ({ from, to, type, why }) => `${from} → ${to} (${type}): ${why}`,
         ),
         ...picture.transactions.map(describeTransaction),

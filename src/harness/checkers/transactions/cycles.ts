@@ -34,7 +34,7 @@ interface CycleSearch {
   /** The shortest cycle found for each class in each strongly connected component. */
   cycles: Cycle[];
   /** The classes and component sizes for which the search hit its limit without finding a cycle. */
-  givenUp: (CycleClass & { transactions: number })[];
+  incompleteSearches: (CycleClass & { transactions: number })[];
 }
 
 const isRw = (type: Dependency) => type === 'rw' || type === 'rw-realtime';
@@ -60,14 +60,14 @@ const MAX_EDGE_VISITS = 50_000_000;
  * Searches each strongly connected component for a short cycle of each class. For each class, the
  * graph is first restricted to the edge types that the class allows, which usually eliminates it.
  * The remaining breadth-first search is bounded, and classes that hit the bound are reported in
- * `givenUp`.
+ * `incompleteSearches`.
  */
 export function findCycles(graph: DependencyGraph): CycleSearch {
   const { rows, transactionCount } = graph;
   const componentIds = findStrongComponents(rows, getEdgeTarget);
   const walks = new ShortestCycleFinder(graph);
   const shortest = new Map<string, Cycle>();
-  const givenUp = new Map<string, CycleClass & { transactions: number }>();
+  const incompleteSearches = new Map<string, CycleClass & { transactions: number }>();
   const toCycleKey = (vertex: number, { kind, realtime }: CycleClass) =>
     `${componentIds[vertex]} ${kind} ${realtime}`;
 
@@ -93,7 +93,7 @@ export function findCycles(graph: DependencyGraph): CycleSearch {
   );
   for (const wanted of classes) {
     const automaton = buildAutomaton(wanted);
-    const { starts, partOf: subgraphComponents } = findStartVertices(graph, wanted, automaton.next);
+    const { starts, subgraphComponents } = findStartVertices(graph, wanted, automaton.next);
     const tries = new Map<string, number>();
     walks.edgeVisits = 0;
     for (const start of starts) {
@@ -105,7 +105,7 @@ export function findCycles(graph: DependencyGraph): CycleSearch {
         const isInComponent = (component: number, vertex: number) =>
           component === componentIds[start] && vertex < transactionCount;
         const transactions = componentIds.filter(isInComponent).length;
-        if (length === Infinity) givenUp.set(name, { ...wanted, transactions });
+        if (length === Infinity) incompleteSearches.set(name, { ...wanted, transactions });
         continue;
       }
       const within = (vertex: number) => subgraphComponents[vertex] === subgraphComponents[start];
@@ -114,7 +114,7 @@ export function findCycles(graph: DependencyGraph): CycleSearch {
       if (shortest.has(name)) tries.set(name, tried + 1);
     }
   }
-  return { cycles: [...shortest.values()], givenUp: [...givenUp.values()] };
+  return { cycles: [...shortest.values()], incompleteSearches: [...incompleteSearches.values()] };
 }
 
 /**
@@ -125,7 +125,7 @@ function findStartVertices(
   { rows, transactionCount }: DependencyGraph,
   { realtime }: CycleClass,
   next: Automaton['next'],
-): { starts: number[]; partOf: Int32Array } {
+): { starts: number[]; subgraphComponents: Int32Array } {
   const allowed = DEPENDENCIES.map((_, type) => next.some((row) => row[type] !== -1));
   const isAllowed = (edge: PackedEdge) =>
     getEdgeType(edge) === JUNCTION_EDGE || allowed[getEdgeType(edge)] === true;
@@ -149,7 +149,7 @@ function findStartVertices(
     starts: realtime
       ? starts.filter((vertex) => hasTime.has(subgraphComponents[vertex] as number))
       : starts,
-    partOf: subgraphComponents,
+    subgraphComponents,
   };
 }
 
@@ -246,9 +246,9 @@ class ShortestCycleFinder {
    * For each vertex and state: the last search that reached it, its predecessor, and the incoming
    * edge type.
    */
-  readonly #reachedIn: Int32Array;
-  readonly #cameFrom: Int32Array;
-  readonly #cameBy: Uint8Array;
+  readonly #lastSearch: Int32Array;
+  readonly #predecessor: Int32Array;
+  readonly #incomingEdge: Uint8Array;
   #search = 0;
   /** The number of edges visited. */
   edgeVisits = 0;
@@ -256,9 +256,9 @@ class ShortestCycleFinder {
   constructor(graph: DependencyGraph) {
     const size = graph.rows.length * STATE_COUNT;
     this.#graph = graph;
-    this.#reachedIn = new Int32Array(size);
-    this.#cameFrom = new Int32Array(size);
-    this.#cameBy = new Uint8Array(size);
+    this.#lastSearch = new Int32Array(size);
+    this.#predecessor = new Int32Array(size);
+    this.#incomingEdge = new Uint8Array(size);
   }
 
   /**
@@ -296,10 +296,10 @@ class ShortestCycleFinder {
             continue;
           }
           const reached = target * STATE_COUNT + after;
-          if (this.#reachedIn[reached] === this.#search) continue;
-          this.#reachedIn[reached] = this.#search;
-          this.#cameFrom[reached] = position;
-          this.#cameBy[reached] = type;
+          if (this.#lastSearch[reached] === this.#search) continue;
+          this.#lastSearch[reached] = this.#search;
+          this.#predecessor[reached] = position;
+          this.#incomingEdge[reached] = type;
           (target < transactionCount ? nextLevel : level).push(reached);
         }
       }
@@ -321,8 +321,8 @@ class ShortestCycleFinder {
         if (vertex === start) break;
       }
       // An edge that leaves a junction takes the type of the edge that entered it.
-      type = this.#cameBy[position] as number;
-      position = this.#cameFrom[position] as number;
+      type = this.#incomingEdge[position] as number;
+      position = this.#predecessor[position] as number;
     }
     return { vertices: vertices.toReversed(), types: types.toReversed() };
   }

@@ -31,7 +31,7 @@ export const listAppend: TransactionWorkload<ListState> = {
     findDirtyUpdates(history, lists, anomalies);
     return {
       elle: createListDependencies(history, lists),
-      elleGivesUp: describeUnwrittenElement(history, lists),
+      elleUnknownReason: describeUnwrittenElement(history, lists),
     };
   },
 };

@@ -112,7 +112,7 @@ export function findLostUpdates<R>(
         key,
         version: value,
         steps,
-        tellsSteps: true,
+        describesSteps: true,
       }));
     }
   }

@@ -20,7 +20,7 @@ export const rwRegister: TransactionWorkload<RegisterState> = {
   getValues: (state) => (state === null ? [] : [state]),
   getIdentity: (state) => state,
   findContradiction: findRegisterContradiction,
-  analyze(history, anomalies, promises) {
+  analyze(history, anomalies, guarantees) {
     const [elleRegisters, strictRegisters] = [false, true].map((isStrict) =>
       readRegisters(history, isStrict),
     ) as [ReturnType<typeof readRegisters>, ReturnType<typeof readRegisters>];
@@ -28,7 +28,7 @@ export const rwRegister: TransactionWorkload<RegisterState> = {
       elle: createRegisterDependencies(elleRegisters, orderLikeElle(elleRegisters, anomalies)),
       strict: createRegisterDependencies(
         strictRegisters,
-        inferStrictVersionOrder(history, strictRegisters, promises),
+        inferStrictVersionOrder(history, strictRegisters, guarantees),
       ),
     };
   },

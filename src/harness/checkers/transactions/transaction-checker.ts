@@ -58,10 +58,10 @@ export class TransactionChecker implements Checker {
     const transactions = readTransactions<R>(this.#operations, workload);
     const options = {
       time: selectTimeOrder(forbidden),
-      promises: getVersionGuarantees(this.#models),
+      guarantees: getVersionGuarantees(this.#models),
     };
     const analysis = analyzeTransactions(workload, transactions, options);
-    const { anomalies, maelstromGivesUp } = analysis;
+    const { anomalies, maelstromUnknownReason } = analysis;
     const prohibited = anomalies.getFindings().filter(({ type }) => forbidden.has(type));
     const inconclusive = findInconclusiveResults(analysis, forbidden, this.#isRegister);
     const ruledOut = getRuledOutModels(anomalies.seen.keys());
@@ -70,8 +70,8 @@ export class TransactionChecker implements Checker {
     const altered = prohibited.find(({ type }) => type === 'altered-reply');
     const types = allFindings.flatMap(({ type, maelstrom }) => (maelstrom === true ? [] : type));
     return {
-      findings: maelstromGivesUp
-        ? markUnknownForMaelstrom(allFindings, maelstromGivesUp)
+      findings: maelstromUnknownReason
+        ? markUnknownForMaelstrom(allFindings, maelstromUnknownReason)
         : moveCauseFirst(allFindings, altered ?? analysis.unseen),
       success: `No prohibited anomalies found in ${formatCountedNoun(transactions.length, 'transaction')}`,
       figures: {
@@ -120,7 +120,7 @@ function moveCauseFirst(allFindings: readonly Suspicion[], cause: Suspicion): Su
  * or incomplete cycle searches.
  */
 function findInconclusiveResults(
-  { unseen, isEmpty, givenUp }: TransactionAnalysis,
+  { unseen, isEmpty, incompleteSearches }: TransactionAnalysis,
   forbidden: ReadonlySet<string>,
   isRegister: boolean,
 ): Suspicion[] {
@@ -138,7 +138,7 @@ function findInconclusiveResults(
     'unknown',
     'unknown',
   );
-  for (const { type, transactions } of givenUp) {
+  for (const { type, transactions } of incompleteSearches) {
     if (forbidden.has(type)) incomplete.add({ type, transactions });
   }
   return [unseen, empty, incomplete].filter(({ count }: Finding) => count > 0);

@@ -51,7 +51,7 @@ interface DataAnalysis<R> {
   elle: DataDependencies<R>;
   strict?: DataDependencies<R>;
   /** Why Elle can't analyze this history, if it can't. */
-  elleGivesUp?: string | undefined;
+  elleUnknownReason?: string | undefined;
 }
 
 /** The parts of the analysis that are specific to a workload's data type (lists or registers). */

@@ -18,7 +18,7 @@ interface MachineHostOptions {
    * Whether each node loads its own instance of the module, so that nodes don't share module-level
    * variables.
    */
-  areApart?: boolean;
+  areModulesIsolated?: boolean;
   clock: SimulatedClock;
   /** Generates a seed each time a node starts. */
   random: Random;
@@ -70,13 +70,14 @@ export class MachineHost implements Host {
   }
 
   launch(id: EndpointId, callbacks: NodeCallbacks): HostedNode {
-    const { program, areApart, clock, random, disks, wallClocks, onLog, inspect } = this.#options;
+    const { program, areModulesIsolated, clock, random, disks, wallClocks, onLog, inspect } =
+      this.#options;
     const disk = disks?.getDisk(id);
     const realIoDetector = new RealIoDetector(id, callbacks.onFailure);
     const node = new SimulatedNode({
       id,
       program,
-      isApart: areApart,
+      isApart: areModulesIsolated,
       clock,
       disk,
       skewOf: wallClocks && (() => wallClocks.readSkew(id, clock.now() / NANOSECONDS_PER_MS)),

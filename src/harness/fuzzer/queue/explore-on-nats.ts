@@ -25,7 +25,7 @@ export async function exploreOnNats(
   options: ExploreOptions,
   log: (text: string) => void,
 ): Promise<Exploration> {
-  const { seeds, onProgress, signal, options: test, args, builtNode, ownWorkload } = options;
+  const { seeds, onProgress, signal, options: test, args, builtNode, customWorkload } = options;
   const connection = await connectToNats(url, 'lab explore');
   const queue = await RunQueue.open(connection);
   /**
@@ -41,8 +41,8 @@ export async function exploreOnNats(
     options: test,
     args,
     node: readFileSync(builtNode, 'utf8'),
-    ...(ownWorkload && {
-      workload: { source: ownWorkload.source, code: readFileSync(ownWorkload.built, 'utf8') },
+    ...(customWorkload && {
+      workload: { source: customWorkload.source, code: readFileSync(customWorkload.built, 'utf8') },
     }),
   });
   const id = await plan.catch(abortExploration);

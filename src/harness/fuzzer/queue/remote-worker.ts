@@ -139,7 +139,7 @@ async function prepareExploration(
       options,
       args,
       builtNode: writeModule('node.cjs', node),
-      ownWorkload: workload && {
+      customWorkload: workload && {
         source: workload.source,
         built: writeModule('workload.cjs', workload.code),
       },

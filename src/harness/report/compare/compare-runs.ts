@@ -45,7 +45,7 @@ export function compareRuns(
       startedAt: run.startedAt,
       address: linkTo(folders[side] as string),
       verdict: run.verdict,
-      told: summarizeSavedRun(run, run.results),
+      summary: summarizeSavedRun(run, run.results),
       nodes: getTestNodeIds(run.options),
       faults: run.schedule.map(toFaultBand),
       messages: divergence ? readMessagesAround(run, divergence.common) : [],
@@ -57,13 +57,13 @@ export function compareRuns(
   const lastCommonMessage =
     divergence && findLastReceived(runs[0], divergence.common, getDivergingSender(next));
   const comparison: Comparison = {
-    told: describeDivergence(next, options, lastCommonMessage, [
+    summaryLines: describeDivergence(next, options, lastCommonMessage, [
       containsEvent(compared[1], next[0]),
       containsEvent(compared[0], next[1]),
     ]),
     options,
     runs: compared,
-    ...(divergence && { partedAt: Math.min(...next.flatMap((event) => event?.at ?? [])) }),
+    ...(divergence && { divergedAt: Math.min(...next.flatMap((event) => event?.at ?? [])) }),
     others: [],
   };
   const redacted = redactPaths(comparison, runs);
@@ -129,7 +129,7 @@ function readMessagesAround(run: RunFolder, line: number): RecordedMessage[] {
     {
       nodes: getTestNodeIds(run.options),
       values: new Map(),
-      inQuestion: new Set(),
+      inEvidence: new Set(),
       finder: new ValueFinder(() => false),
       zero: toMicroseconds(run.loadBeganAt),
       from: -Infinity,

@@ -3,12 +3,12 @@ import type { FaultBand, Microseconds, RecordedMessage, RunInfo } from '../repor
 /** The data for the page that compares two runs. It is embedded in the page, like report data. */
 export interface Comparison {
   /** Sentences that describe where and how the runs diverge. */
-  told: string[];
+  summaryLines: string[];
   /** The options that differ, with the value in each run. */
   options: [name: string, first: string, second: string][];
   runs: [ComparedRun, ComparedRun];
   /** The time of the first event that differs. Omitted if the runs are identical. */
-  partedAt?: Microseconds;
+  divergedAt?: Microseconds;
   /** Other runs that the second run can be compared with. */
   others: { title: string; address: string; isChosen: boolean }[];
 }
@@ -20,7 +20,7 @@ export interface ComparedRun {
   address: string;
   verdict: RunInfo['verdict'];
   /** A short summary of the run's result. */
-  told: string;
+  summary: string;
   nodes: string[];
   faults: FaultBand[];
   messages: RecordedMessage[];

@@ -38,7 +38,7 @@ export type FindCause = (evidence: Evidence) => FoundCause | undefined;
 
 interface FoundCause extends Cause {
   /** The faults that may have caused the anomaly. */
-  blames?: readonly Fault[];
+  suspectedFaults?: readonly Fault[];
 }
 
 /**
@@ -68,15 +68,15 @@ export function createCauseFinder(
   return (evidence) => {
     const loss = evidence.value === undefined ? undefined : findLoss(evidence.value);
     if (loss) {
-      const { why, operations, nodes, messages, blames } = loss;
+      const { why, operations, nodes, messages, suspectedFaults } = loss;
       const faults = findOverlappingFaults(nodes, operations, schedule, Infinity);
       const causeMessages = messages.slice(0, MAX_MESSAGES).map(toCauseMessage);
-      return { why, operations, faults, messages: causeMessages, blames };
+      return { why, operations, faults, messages: causeMessages, suspectedFaults };
     }
     const shortfall = findShortfall(evidence);
     const operations = getEvidenceEvents(evidence)
       .flatMap(({ event, isWrong, name }): CauseOperation[] => {
-        const operation = recording.inQuestion.get(event);
+        const operation = recording.inEvidence.get(event);
         if (!operation) return [];
         const node = getNodeForProcess(operation.process, options);
         return [{ ...operation, node, isWrong, ...(name !== undefined && { text: name }) }];
@@ -105,7 +105,7 @@ export function createCauseFinder(
         : undefined;
     return {
       why: [],
-      blames: [],
+      suspectedFaults: [],
       ...(shortfall ?? logExplanation ?? explainInvalidResult(operations, runContext)),
       operations,
       faults: findOverlappingFaults(involvedNodes, operations, schedule),
@@ -129,7 +129,7 @@ function explainInvalidResult(
     const asks = [
       `A partition dropped ${droppedMessages}. Did ${node} need those messages to return the correct result?`,
     ];
-    return { asks, blames: [lost.fault] };
+    return { asks, suspectedFaults: [lost.fault] };
   }
   const [from, to] = getTimeSpan(operations);
   const kill = findKillFault(node, from, schedule);
@@ -138,7 +138,7 @@ function explainInvalidResult(
   const asks = [
     `${node}, which returned this result, ${killText}. Did it lose state when it restarted?`,
   ];
-  return { asks, blames: [kill] };
+  return { asks, suspectedFaults: [kill] };
 }
 
 /**
@@ -226,7 +226,7 @@ function explainContradiction(
   const asks = [
     `${formatWordList(kill.nodes)} ${verb} killed ${killText}. Did ${pronoun} lose state on restart?`,
   ];
-  return { asks, blames: [kill] };
+  return { asks, suspectedFaults: [kill] };
 }
 
 function getTimeSpan(operations: readonly CauseOperation[]): [from: number, to: number] {

@@ -28,7 +28,7 @@ interface ValueLoss {
    * The kills of nodes that had the value or, if there were no such kills, the faults that dropped
    * its messages.
    */
-  blames: readonly Fault[];
+  suspectedFaults: readonly Fault[];
 }
 
 /**
@@ -75,16 +75,16 @@ export function createLossFinder(
   const lastReadByNode = findLastReads(recording, options);
   const indexByText = new Map(values.map(({ text }, index) => [text, index]));
   const valueMessages = messages.list.filter(
-    (message) => message.news && nodes.includes(message.src),
+    (message) => message.newValues && nodes.includes(message.src),
   );
   return (value) => {
     const index = indexByText.get(JSON.stringify(value)) ?? -1;
     const recordedValue = values[index];
     // If every node returned the value, the finding is about something other than loss.
-    if (!recordedValue || recordedValue.lackedBy?.length === 0) return undefined;
-    const carriers = valueMessages.filter((message) => message.news?.includes(index));
+    if (!recordedValue || recordedValue.missingFrom?.length === 0) return undefined;
+    const carriers = valueMessages.filter((message) => message.newValues?.includes(index));
     const nodesMissingValue = nodes.filter(
-      (_, node) => recordedValue.delays[node] === null || recordedValue.lackedBy?.includes(node),
+      (_, node) => recordedValue.delays[node] === null || recordedValue.missingFrom?.includes(node),
     );
     const addOperation = {
       node: nodes[recordedValue.node] as string,
@@ -101,7 +101,7 @@ export function createLossFinder(
       schedule,
       lastReadByNode,
       stuck,
-      news: carriers,
+      carriers,
     };
     return {
       why: explainLoss(trace, valueMessages.length > 0 && areAllMessagesRecorded),
@@ -111,7 +111,7 @@ export function createLossFinder(
       ],
       nodes,
       messages: carriers,
-      blames: findSuspectedFaults(trace),
+      suspectedFaults: findSuspectedFaults(trace),
     };
   };
 }
@@ -124,17 +124,17 @@ interface ValueTrace {
   lastReadByNode: ReadonlyMap<string, CauseOperation>;
   stuck: ReadonlySet<string>;
   /** The messages between nodes that carried the value to a receiver that did not have it yet. */
-  news: readonly RecordedMessage[];
+  carriers: readonly RecordedMessage[];
 }
 
-function findSuspectedFaults({ recordedValue, nodes, schedule, news }: ValueTrace): Fault[] {
+function findSuspectedFaults({ recordedValue, nodes, schedule, carriers }: ValueTrace): Fault[] {
   const kills = nodes.flatMap((node, index) => {
     const delay = recordedValue.delays[index];
     return typeof delay === 'number'
       ? (findKillFault(node, recordedValue.invokedAt + delay, schedule) ?? [])
       : [];
   });
-  const droppingFaults = news.flatMap((message) =>
+  const droppingFaults = carriers.flatMap((message) =>
     message.arrivedAt.length > 0
       ? []
       : (findMessageLossCause(message, toSeconds(message.sentAt), schedule)?.fault ?? []),
@@ -149,12 +149,12 @@ function findSuspectedFaults({ recordedValue, nodes, schedule, news }: ValueTrac
  *   may use their own encoding, so the recording cannot prove that a value was never sent.
  */
 function explainLoss(trace: ValueTrace, canTraceValues: boolean): string[] {
-  const { recordedValue, nodes, schedule, news } = trace;
+  const { recordedValue, nodes, schedule, carriers } = trace;
   if (recordedValue.isText && !recordedValue.text.startsWith('"')) {
     return [`The value ${recordedValue.text} was returned as the string "${recordedValue.text}"`];
   }
   const missing = nodes.filter((_, node) => recordedValue.delays[node] === null);
-  const ignored = news.findLast(
+  const ignored = carriers.findLast(
     ({ dest, arrivedAt }) => missing.includes(dest) && arrivedAt.length > 0,
   );
   if (ignored) return [explainIgnoredValue(ignored, trace)];
@@ -163,7 +163,7 @@ function explainLoss(trace: ValueTrace, canTraceValues: boolean): string[] {
   const holderLoss = explainLossByHolders(trace);
   if (holderLoss)
     return [holderLoss.isKilled ? `${headline}: ${holderLoss.text}` : holderLoss.text];
-  const droppedMessage = news.findLast(({ dest }) => missing.includes(dest));
+  const droppedMessage = carriers.findLast(({ dest }) => missing.includes(dest));
   if (droppedMessage) {
     const { src, dest, sentAt } = droppedMessage;
     const sent = `the message that ${src} sent to ${dest} at ${formatReportTime(sentAt)} was lost`;
@@ -201,7 +201,7 @@ function explainLossByHolders({
   nodes,
   schedule,
 }: ValueTrace): { text: string; isKilled: boolean } | undefined {
-  const { invokedAt, delays, lackedBy = [], text, endedAt } = recordedValue;
+  const { invokedAt, delays, missingFrom = [], text, endedAt } = recordedValue;
   const holders = nodes.filter((_, node) => delays[node] !== null);
   const kills = holders.map((node) =>
     findKillTime(node, invokedAt + (delays[nodes.indexOf(node)] ?? 0), schedule),
@@ -214,7 +214,7 @@ function explainLossByHolders({
     const singularText = `only ${holder} had the value, and it was killed at ${times}`;
     return { text: others.length > 0 ? pluralText : singularText, isKilled: true };
   }
-  const hasForgotten = others.length === 0 && lackedBy.includes(nodes.indexOf(holder));
+  const hasForgotten = others.length === 0 && missingFrom.includes(nodes.indexOf(holder));
   if (!hasForgotten || recordedValue.outcome !== 'ok') return undefined;
   const acknowledged = `${holder} acknowledged value ${text} at ${formatReportTime(endedAt ?? invokedAt)}`;
   return {
@@ -230,15 +230,15 @@ function explainLossAfterDelivery({
   schedule,
   lastReadByNode,
 }: ValueTrace): string[] {
-  const { invokedAt, delays, lackedBy = [], text } = recordedValue;
+  const { invokedAt, delays, missingFrom = [], text } = recordedValue;
   const getReceiveTime = (index: number): Microseconds => invokedAt + (delays[index] ?? 0);
   const isLate = (index: number) =>
     getReceiveTime(index) >= (lastReadByNode.get(nodes[index] as string)?.invokedAt ?? Infinity);
-  if (lackedBy.length > 0 && lackedBy.every(isLate)) {
-    const late = lackedBy.map((index) => nodes[index]).join(', ');
+  if (missingFrom.length > 0 && missingFrom.every(isLate)) {
+    const late = missingFrom.map((index) => nodes[index]).join(', ');
     return [`Value ${text} reached ${late} only after the last read there`];
   }
-  const nodeKills = lackedBy
+  const nodeKills = missingFrom
     .filter((index) => !isLate(index))
     .map((index) => {
       const node = nodes[index] as string;

@@ -56,7 +56,7 @@ export function findCollectionsInMessages(
  * only if it explains the failure.
  */
 export function findMessagesToSelf(recording: RecordedRun, run: SavedRunRecord): Finding {
-  const { firstToSelf, toSelfCount, toOthersCount } = recording.traffic;
+  const { firstToSelf, toSelfCount, peerMessageCount } = recording.traffic;
   const { options, results } = run;
   const finding = createMisuseFinding('sent to self');
   const report = (node: EndpointId, explanation: string) => {
@@ -71,12 +71,12 @@ export function findMessagesToSelf(recording: RecordedRun, run: SavedRunRecord):
   const hasFinding = (...types: string[]) =>
     results.findings.some(({ type }) => types.includes(type));
   const mustReplicate = resolveTestWorkload(options).isShared && options.nodeCount > 1;
-  if (mustReplicate && toOthersCount === 0 && !hasFinding('broken rule', 'not heard')) {
+  if (mustReplicate && peerMessageCount === 0 && !hasFinding('broken rule', 'not heard')) {
     report(
       sender,
       "No node sent a message to another node. Set dest to the peer's ID, not to the node's own ID.",
     );
-  } else if (hasFinding('loop') && toSelfCount > toOthersCount) {
+  } else if (hasFinding('loop') && toSelfCount > peerMessageCount) {
     report(
       sender,
       "Most messages between nodes had the same src and dest. Exclude the node's own ID from the destinations.",

@@ -36,7 +36,7 @@ export function createShortfallFinder(
   const total = sumDeltas(adds);
   // A sampled or truncated recording cannot prove that a message was never sent.
   const isRecordingComplete =
-    messages.oneIn === 1 && messages.before === 0 && operations.oneIn === 1;
+    messages.sampleInterval === 1 && messages.before === 0 && operations.sampleInterval === 1;
   const findAddsLostInKills = (missingAmount: number): Shortfall[] => {
     const kills = schedule.flatMap((fault) =>
       fault.kind === 'kill' && options.disk === undefined

@@ -10,7 +10,7 @@ import { groupCallsByKey, formatCallKey, getWrittenValue } from './key-calls.ts'
 import { getEvidenceEvents } from './evidence-events.ts';
 import { createMisuseFinding } from './misuse.ts';
 
-type CallRecording = Pick<RecordedRun, 'calls' | 'inQuestion'>;
+type CallRecording = Pick<RecordedRun, 'calls' | 'inEvidence'>;
 
 /**
  * Finds invalid results that a node served from a stale copy in memory or from a stale read of a
@@ -41,11 +41,11 @@ export function findStaleServiceReads(recording: CallRecording, run: SavedRunRec
  */
 function findInvalidReplies(
   evidence: Evidence,
-  { calls: { requests }, inQuestion }: CallRecording,
+  { calls: { requests }, inEvidence }: CallRecording,
   { options, loadBeganAt }: SavedRunRecord,
 ): ServedRequest[] {
   const wrong = getEvidenceEvents(evidence).filter(({ isWrong }) => isWrong);
-  const operations = wrong.flatMap(({ event }) => inQuestion.get(event) ?? []);
+  const operations = wrong.flatMap(({ event }) => inEvidence.get(event) ?? []);
   if (evidence.picture?.kind === 'timeline') {
     return operations.flatMap(({ process, endedAt }) => {
       const node = getNodeForProcess(process, options);

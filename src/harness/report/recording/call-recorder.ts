@@ -32,7 +32,7 @@ export interface ServiceCall {
   service: EndpointId;
   request: Body;
   reply: Body;
-  askedAt: Nanoseconds;
+  requestedAt: Nanoseconds;
   servedAt: Nanoseconds;
   /** The client requests that were pending at the node when it sent this request. */
   pendingRequests: readonly ServedRequest[];
@@ -73,12 +73,12 @@ export class CallRecorder {
   readonly #pendingNodeRequests = new Map<string, Omit<ServiceCall, 'reply' | 'servedAt'>[]>();
 
   /** Whether every call was recorded, that is, the recording limit was not reached. */
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return this.calls.length < MAX_RECORDED_CALLS && this.requests.length < MAX_RECORDED_CALLS;
   }
 
   record(line: JournalLine): void {
-    if (!this.isWhole) return;
+    if (!this.isComplete) return;
     if (line.type === 'recv') return this.#recordArrival(line.id, line.time);
     const { src, dest, body } = line;
     if (isClient(src)) this.#inFlightRequests.set(line.id, { node: dest, client: src, body });
@@ -121,17 +121,17 @@ export class CallRecorder {
     node: EndpointId,
     dest: EndpointId,
     request: Body,
-    askedAt: Nanoseconds,
+    requestedAt: Nanoseconds,
   ): void {
     const clientRequests = [...(this.#pendingClientRequests.get(node)?.values() ?? [])];
     // Older client requests have timed out.
-    const cutoff = askedAt - REPLY_TIMEOUT_MS * NANOSECONDS_PER_MS;
+    const cutoff = requestedAt - REPLY_TIMEOUT_MS * NANOSECONDS_PER_MS;
     const pendingRequests = clientRequests.filter(({ arrivedAt }) => arrivedAt >= cutoff);
     const call: Omit<ServiceCall, 'reply' | 'servedAt'> = {
       node,
       service: dest,
       request,
-      askedAt,
+      requestedAt,
       pendingRequests,
     };
     if ((request.msg_id ?? undefined) === undefined) {

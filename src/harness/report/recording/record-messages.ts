@@ -36,7 +36,7 @@ interface MessageOptions {
   /**
    * The keys of values that findings refer to. Messages that carry these values bypass sampling.
    */
-  inQuestion: ReadonlySet<unknown>;
+  inEvidence: ReadonlySet<unknown>;
   finder: ValueFinder;
   /** The journal time that the report uses as time zero. */
   zero: Microseconds;
@@ -47,7 +47,7 @@ interface MessageOptions {
 /** Samples a run's messages for its report and tracks when each value first reached each node. */
 export function recordMessages(
   lines: Iterable<JournalLine>,
-  { nodes, values, inQuestion, finder, zero, from }: MessageOptions,
+  { nodes, values, inEvidence, finder, zero, from }: MessageOptions,
 ): {
   messages: RecordedMessages;
   span: { from: Microseconds; to: Microseconds };
@@ -67,18 +67,19 @@ export function recordMessages(
    */
   const shown = new Map(nodes.map((node) => [node, new Set<unknown>()]));
   /** For each in-flight message, the values that its receiver did not have when it was sent. */
-  const inFlight = new Map<number, { dest: EndpointId; news: readonly unknown[] }>();
+  const inFlight = new Map<number, { dest: EndpointId; newValues: readonly unknown[] }>();
   let [before, first, last] = [0, Infinity, 0];
 
   const findNewValues = (dest: EndpointId, body: object, time: Microseconds): unknown[] => {
     const nodeKeys = keysByNode.get(dest);
-    const news: unknown[] = [];
-    if (!nodeKeys || values.size === 0) return news;
+    const newValues: unknown[] = [];
+    if (!nodeKeys || values.size === 0) return newValues;
     for (const value of finder.findCandidates(body)) {
       const key = getKey(value);
-      if (!nodeKeys.has(key) && (values.get(key)?.invokedAt ?? Infinity) <= time) news.push(key);
+      if (!nodeKeys.has(key) && (values.get(key)?.invokedAt ?? Infinity) <= time)
+        newValues.push(key);
     }
-    return news;
+    return newValues;
   };
   /** Records that a node has a value as of the given time. */
   const recordValueAtNode = (node: EndpointId, key: unknown, time: Microseconds) => {
@@ -88,9 +89,9 @@ export function recordMessages(
   };
   const recordArrival = (id: number, time: Microseconds) => {
     sample.get(id)?.arrivedAt.push(time);
-    const { dest = '', news = [] } = inFlight.get(id) ?? {};
+    const { dest = '', newValues = [] } = inFlight.get(id) ?? {};
     inFlight.delete(id);
-    for (const key of news) recordValueAtNode(dest, key, time);
+    for (const key of newValues) recordValueAtNode(dest, key, time);
   };
 
   const recordReplyValues = (node: EndpointId, body: object, time: Microseconds) => {
@@ -104,10 +105,10 @@ export function recordMessages(
   };
 
   const recordSentValues = (node: EndpointId, body: object) => {
-    const keys = inQuestion.size > 0 ? shown.get(node) : undefined;
+    const keys = inEvidence.size > 0 ? shown.get(node) : undefined;
     for (const value of keys ? finder.findCandidates(body) : []) {
       const key = jsonKey(value);
-      if (inQuestion.has(key)) keys?.add(key);
+      if (inEvidence.has(key)) keys?.add(key);
     }
   };
 
@@ -126,8 +127,8 @@ export function recordMessages(
     if (isClient(dest)) recordReplyValues(src, body, time);
     // An `init` message means that the node started or restarted with empty memory.
     if (body.type === 'init' && isClient(src)) keysByNode.set(dest, new Set());
-    const news = findNewValues(dest, body, time);
-    if (news.length > 0) inFlight.set(id, { dest, news });
+    const newValues = findNewValues(dest, body, time);
+    if (newValues.length > 0) inFlight.set(id, { dest, newValues });
     if (inFlight.size > MAX_IN_FLIGHT) inFlight.delete(inFlight.keys().next().value as number);
     if (time < from) before++;
     else {
@@ -139,14 +140,16 @@ export function recordMessages(
         body: formatBody(body),
         sentAt: time,
         arrivedAt: [],
-        ...(news.length > 0 && { news: news.map((key) => indexByKey.get(key) as number) }),
+        ...(newValues.length > 0 && {
+          newValues: newValues.map((key) => indexByKey.get(key) as number),
+        }),
       });
-      const bypassesSampling = news.some((key) => inQuestion.has(key));
+      const bypassesSampling = newValues.some((key) => inEvidence.has(key));
       sample.add(id, createMessage, bypassesSampling);
     }
   }
-  const { list, total, oneIn } = sample;
-  const messages = { list, before, total, oneIn };
+  const { list, total, sampleInterval } = sample;
+  const messages = { list, before, total, sampleInterval };
   return { messages, span: { from: Math.min(first, last), to: last }, shown };
 }
 

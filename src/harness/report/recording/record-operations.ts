@@ -28,7 +28,7 @@ interface ClientActivity {
    * The operations that findings refer to, keyed by the history index of both the invocation and
    * the completion.
    */
-  inQuestion: Map<number, EvidenceOperation>;
+  inEvidence: Map<number, EvidenceOperation>;
   additions: CounterAddition[];
   /** The result of the last read that returned an array, by node index. */
   lastReads: Map<number, readonly unknown[]>;
@@ -53,7 +53,7 @@ interface OperationOptions {
   /** Whether to record acknowledged adds to a counter. */
   shouldRecordAdditions: boolean;
   /** The history indexes of events whose operations are recorded regardless of sampling. */
-  inQuestion: ReadonlySet<number>;
+  inEvidence: ReadonlySet<number>;
 }
 
 /** Extracts the operations and values that a report needs from a history. */
@@ -64,10 +64,10 @@ export function recordOperations(
     getNodeIndex,
     adding = new Set(),
     shouldRecordAdditions,
-    inQuestion: evidenceIndexes,
+    inEvidence: evidenceIndexes,
   }: OperationOptions,
 ): ClientActivity {
-  const inQuestion = new Map<number, EvidenceOperation>();
+  const inEvidence = new Map<number, EvidenceOperation>();
   const sample = new EvenSample<RecordedOperation>(MAX_OPERATIONS);
   const values = new Map<unknown, RecordedValue>();
   const pendingInvocations = new Map<number, HistoryEvent>();
@@ -83,7 +83,7 @@ export function recordOperations(
       pendingInvocations.set(process, event);
       if (evidenceIndexes.has(event.index)) {
         const pendingOperation = { process, text: `${f} ${formatValue(value)}`, invokedAt: time };
-        inQuestion.set(event.index, { ...pendingOperation, endedAt: null, outcome: null });
+        inEvidence.set(event.index, { ...pendingOperation, endedAt: null, outcome: null });
       }
       // If a value is added more than once, only the first add is tracked.
       if (key === undefined || values.has(key)) continue;
@@ -101,7 +101,7 @@ export function recordOperations(
     if (evidenceIndexes.has(invocation.index) || evidenceIndexes.has(event.index)) {
       const text = `${f} ${formatValue(type === 'ok' ? value : invocation.value)}`;
       const completedOperation = { process, text, invokedAt, endedAt: time, outcome: type };
-      for (const { index } of [invocation, event]) inQuestion.set(index, completedOperation);
+      for (const { index } of [invocation, event]) inEvidence.set(index, completedOperation);
     }
     if (type === 'ok' && !adding.has(f) && Array.isArray(value)) {
       lastReads.set(getNodeIndex(process), value);
@@ -122,12 +122,12 @@ export function recordOperations(
     const latency = time - invokedAt;
     sample.add(event.index, () => ({ f, outcome: type, process, invokedAt, latency }));
   }
-  const { list, total, oneIn } = sample;
+  const { list, total, sampleInterval } = sample;
   return {
-    operations: { list, total, oneIn },
+    operations: { list, total, sampleInterval },
     values,
     valueCount,
-    inQuestion,
+    inEvidence,
     additions,
     lastReads,
   };

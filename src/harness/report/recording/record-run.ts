@@ -28,7 +28,7 @@ export interface RecordedRun extends Pick<
   'span' | 'operations' | 'messages' | 'values'
 > {
   /** The operations that findings refer to, keyed by history event index. */
-  inQuestion: ReadonlyMap<number, EvidenceOperation>;
+  inEvidence: ReadonlyMap<number, EvidenceOperation>;
   /** The acknowledged adds to a counter. Empty unless a final read returned a wrong sum. */
   additions: readonly CounterAddition[];
   /** Client requests and service calls. Empty if the run has no findings. */
@@ -53,11 +53,11 @@ export function recordRun(run: SavedRunRecord, from = -Infinity): RecordedRun {
     getNodeIndex: (process) => nodes.indexOf(getNodeForProcess(process, options)),
     adding: workload.adding,
     shouldRecordAdditions: evidence.some(({ picture }) => picture?.kind === 'sums'),
-    inQuestion: new Set(
+    inEvidence: new Set(
       evidence.flatMap((item) => getEvidenceEvents(item).map(({ event }) => event)),
     ),
   });
-  const { operations, values, valueCount, inQuestion, additions } = clients;
+  const { operations, values, valueCount, inEvidence, additions } = clients;
   const getKey = createKeyFunction(values);
   const finder = new ValueFinder((part) => values.has(getKey(part)));
   const calls = new CallRecorder();
@@ -69,7 +69,7 @@ export function recordRun(run: SavedRunRecord, from = -Infinity): RecordedRun {
   const { messages, span, shown } = recordMessages(lines, {
     nodes,
     values,
-    inQuestion: new Set(
+    inEvidence: new Set(
       evidence.flatMap(({ value }) => (value === undefined ? [] : jsonKey(value))),
     ),
     finder,
@@ -88,7 +88,7 @@ export function recordRun(run: SavedRunRecord, from = -Infinity): RecordedRun {
   return {
     span: { from: span.from, to: Math.max(span.to, invokedAt + latency) },
     operations,
-    inQuestion,
+    inEvidence,
     additions,
     calls,
     traffic,
@@ -124,10 +124,10 @@ function recordMissingValues(
         : isReported;
     };
     recordedValue.isText = [...lastReads.values()].some((read) => read.includes(String(value)));
-    recordedValue.lackedBy = nodes.flatMap((node, nodeIndex) =>
+    recordedValue.missingFrom = nodes.flatMap((node, nodeIndex) =>
       isMissingAt(node, nodeIndex) ? nodeIndex : [],
     );
-    for (const nodeIndex of recordedValue.lackedBy) {
+    for (const nodeIndex of recordedValue.missingFrom) {
       const node = nodes[nodeIndex] as EndpointId;
       const receivedAt = recordedValue.invokedAt + (recordedValue.delays[nodeIndex] ?? Infinity);
       const wasKilled = findKillTime(node, receivedAt, schedule) !== undefined;

@@ -22,7 +22,7 @@ export class TrafficSummary {
   readonly firstToSelf = new Map<EndpointId, SentMessage>();
   toSelfCount = 0;
   /** Number of messages to other nodes and to services. */
-  toOthersCount = 0;
+  peerMessageCount = 0;
   readonly fields = new Map<string, FieldUsage>();
 
   add(line: JournalLine): void {
@@ -31,7 +31,7 @@ export class TrafficSummary {
     if (dest === src) {
       this.toSelfCount++;
       if (!this.firstToSelf.has(src)) this.firstToSelf.set(src, line);
-    } else if (!isClient(dest)) this.toOthersCount++;
+    } else if (!isClient(dest)) this.peerMessageCount++;
     for (const [field, value] of Object.entries(body)) this.#addField(body.type, field, value);
   }
 

@@ -35,9 +35,10 @@ export function describeRpcWait(
   activity: 'alive' | 'silent' | 'busy',
 ): string | undefined {
   if (!asked) return undefined;
-  const { parcel, askedAt, arrivedAt, replySentAt, replyArrivedAt, reply, replyWithoutId } = asked;
+  const { parcel, requestedAt, arrivedAt, replySentAt, replyArrivedAt, reply, replyWithoutId } =
+    asked;
   const { dest, body } = parcel;
-  const seconds = replyArrivedAt && (replyArrivedAt - askedAt) / NANOSECONDS_PER_SECOND;
+  const seconds = replyArrivedAt && (replyArrivedAt - requestedAt) / NANOSECONDS_PER_SECOND;
   const describeRequest = (outcome: string) => `${node} sent ${quote(body)} to ${dest}, ${outcome}`;
   const timeoutAdvice = `Check that ${node} times out or retries instead of waiting forever`;
   if (arrivedAt === undefined) {

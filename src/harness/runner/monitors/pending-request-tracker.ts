@@ -44,7 +44,7 @@ interface MisdirectedReply {
 /** A request from a node to another node or a service, with its delivery and reply times. */
 export interface TrackedRpc {
   readonly parcel: NetworkMessage;
-  readonly askedAt: Nanoseconds;
+  readonly requestedAt: Nanoseconds;
   arrivedAt?: Nanoseconds;
   replySentAt?: Nanoseconds;
   /** When the reply was delivered to the requesting node. */
@@ -139,7 +139,7 @@ export class PendingRequestTracker implements Journal {
       return rpc;
     }
     if (traffic && !isClient(dest)) {
-      const rpc = { parcel, askedAt: time, causedBy: traffic.handling };
+      const rpc = { parcel, requestedAt: time, causedBy: traffic.handling };
       if (traffic.handling && isService(dest)) traffic.handling.lastServiceCall = rpc;
       traffic.pendingRpcs.set(jsonKey(msgId), rpc);
       evictOldest(traffic.pendingRpcs);
@@ -318,17 +318,17 @@ export class PendingRequestTracker implements Journal {
     const from =
       silentSince === undefined ? 0 : silentSince - (1 - SILENCE_FRACTION) * this.#clientTimeout;
     const first = [...pendingRpcs.values()].find(
-      ({ askedAt, parcel: { dest } }) =>
-        askedAt >= from && askedAt >= (lastCompletedRpcs.get(dest)?.askedAt ?? 0),
+      ({ requestedAt, parcel: { dest } }) =>
+        requestedAt >= from && requestedAt >= (lastCompletedRpcs.get(dest)?.requestedAt ?? 0),
     );
-    return first ?? (lastRpc && lastRpc.askedAt >= repliedAt ? lastRpc : undefined);
+    return first ?? (lastRpc && lastRpc.requestedAt >= repliedAt ? lastRpc : undefined);
   }
 
   /** Returns the first unanswered request to another node that was sent since `from` and had arrived by `to`. */
   findUnansweredRpc(node: EndpointId, from: Nanoseconds, to: Nanoseconds): TrackedRpc | undefined {
     return [...(this.#trafficByNode.get(node)?.pendingRpcs.values() ?? [])].find(
-      ({ parcel: { dest }, askedAt, arrivedAt = Infinity, replySentAt }) =>
-        askedAt >= from &&
+      ({ parcel: { dest }, requestedAt, arrivedAt = Infinity, replySentAt }) =>
+        requestedAt >= from &&
         arrivedAt <= to &&
         replySentAt === undefined &&
         this.#trafficByNode.has(dest),

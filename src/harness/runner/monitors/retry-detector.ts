@@ -35,7 +35,7 @@ export class RetryDetector {
   #periodicCount = 0;
   #ownTimerCount = 0;
 
-  add({ parcel: { body }, askedAt: at }: TrackedRpc): void {
+  add({ parcel: { body }, requestedAt: at }: TrackedRpc): void {
     const { msg_id: _, ...payload } = body;
     const text = stringifyExact(payload);
     const isIsolated = text !== this.#latest && at - this.#latestAt > BURST_WINDOW_NS;

@@ -50,13 +50,13 @@ export class RpcTimeoutDetector {
 
   /** Records a request from a node. Requests to services are ignored. */
   recordRequest(rpc: TrackedRpc): void {
-    const { askedAt, parcel } = rpc;
+    const { requestedAt, parcel } = rpc;
     const { src, dest, body } = parcel;
     if (isService(dest)) return;
     const stats = getOrAdd(this.#statsByType, body.type, () => new RpcStats());
     stats.asked++;
     if (this.#requests.isHandled(body.type)) return;
-    if (this.#hadFault(src, askedAt - MIN_RPC_TIMEOUT_NS)) return;
+    if (this.#hadFault(src, requestedAt - MIN_RPC_TIMEOUT_NS)) return;
     stats.example ??= { node: src, asked: rpc, blockedOn: undefined };
     getOrAdd(stats.retries, src, () => new RetryDetector()).add(rpc);
   }

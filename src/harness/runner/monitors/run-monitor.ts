@@ -27,7 +27,7 @@ interface MonitorContext {
   options: TestOptions;
   schedule: readonly Fault[];
   getCpuTimeMs: (node: EndpointId) => number | undefined;
-  unreadInputMsOf: (node: EndpointId) => number;
+  getUnreadInputMs: (node: EndpointId) => number;
 }
 
 /**
@@ -63,7 +63,8 @@ export class RunMonitor {
       clock,
       nodeIds: getTestNodeIds(options),
       getNode: (process) => getNodeForProcess(process, options),
-      patienceMs: resolveTestWorkload(options).patienceMs?.(options.latency) ?? REPLY_TIMEOUT_MS,
+      replyTimeoutMs:
+        resolveTestWorkload(options).patienceMs?.(options.latency) ?? REPLY_TIMEOUT_MS,
       getFaultImpact: this.#getFaultImpact,
       getCpuTimeMs,
       causeOfMessageLoss: (parcel, sentAt) =>
@@ -134,10 +135,10 @@ export class RunMonitor {
 
   /** Finds nodes that stopped reading stdin, and adds that cause to the evidence about their missing replies. */
   #findBlockedNodes(timedOut: readonly Finding[]): Finding {
-    const { options, unreadInputMsOf } = this.#context;
+    const { options, getUnreadInputMs } = this.#context;
     const blocked = createHintFinding('blocked stdin', 'Nodes stopped reading stdin.');
     for (const node of getTestNodeIds(options)) {
-      const unreadMs = unreadInputMsOf(node);
+      const unreadMs = getUnreadInputMs(node);
       if (unreadMs < BLOCKED_MS) continue;
       const explanation =
         `${node} did not read stdin for the last ${(unreadMs / 1000).toFixed(0)} s although messages were waiting. ` +

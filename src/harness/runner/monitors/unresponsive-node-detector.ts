@@ -60,7 +60,7 @@ interface DetectorOptions {
   nodeIds: readonly EndpointId[];
   getNode: (process: number) => EndpointId;
   /** The client request timeout. */
-  patienceMs: number;
+  replyTimeoutMs: number;
   /**
    * Returns `own` if the node was killed or paused since the given time, `others` if any other
    * fault was active, and otherwise `undefined`.
@@ -100,7 +100,7 @@ export class UnresponsiveNodeDetector implements Journal {
 
   constructor(options: DetectorOptions) {
     this.#options = options;
-    const timeout = options.patienceMs * NANOSECONDS_PER_MS;
+    const timeout = options.replyTimeoutMs * NANOSECONDS_PER_MS;
     this.#requests = new PendingRequestTracker(options.nodeIds, timeout);
     this.#rpcTimeouts = new RpcTimeoutDetector(
       this.#requests,
@@ -168,7 +168,7 @@ export class UnresponsiveNodeDetector implements Journal {
       if (invokedAt !== undefined) this.#rpcTimeouts.recordReply(node, invokedAt, now);
       return;
     }
-    const since = now - this.#options.patienceMs * NANOSECONDS_PER_MS;
+    const since = now - this.#options.replyTimeoutMs * NANOSECONDS_PER_MS;
     const timedOut = this.#requests
       .getUnansweredRequests(node, invokedAt ?? since)
       .filter(({ parcel: { body } }) => body.type === timedOutType);
@@ -296,12 +296,12 @@ export class UnresponsiveNodeDetector implements Journal {
   #explainStall(
     f: string,
     stall: Stall & { times: number },
-    answered: ReplyStats['replies'],
+    replies: ReplyStats['replies'],
   ): string {
     const repliedText = formatWordList(
-      [...answered].map(([name, { times }]) => formatCountedNoun(times, `${name} request`)),
+      [...replies].map(([name, { times }]) => formatCountedNoun(times, `${name} request`)),
     );
-    const missingText = answered.has(f)
+    const missingText = replies.has(f)
       ? `to any ${f} request since ${this.#formatTime(stall.since)}`
       : `to ${formatCountedNoun(stall.times, `${f} request`)}`;
     const summary = `${stall.node} replied to ${repliedText}, but not ${missingText}`;
@@ -323,7 +323,8 @@ export class UnresponsiveNodeDetector implements Journal {
     const { dest, body } = wait.asked?.parcel ?? {};
     if (body === undefined || body.type !== this.#cycleType) {
       const { asked } = wait;
-      const lossCause = asked && this.#options.causeOfMessageLoss?.(asked.parcel, asked.askedAt);
+      const lossCause =
+        asked && this.#options.causeOfMessageLoss?.(asked.parcel, asked.requestedAt);
       return describeRpcWait({ ...wait, lossCause }, this.#isTypeIgnored, activity);
     }
     return `${wait.node} sent ${quote(body)} to ${dest}, and ${dest} sends the same request before it replies`;
@@ -334,7 +335,7 @@ export class UnresponsiveNodeDetector implements Journal {
     const late = this.#requests.findLateReply(node, since, type);
     if (!late) return undefined;
     const { request, afterSeconds } = late;
-    return `${node} took ${afterSeconds.toFixed(1)} s to reply to ${quote(request.body)} from ${request.src}, but clients time out after ${this.#options.patienceMs / 1000} s`;
+    return `${node} took ${afterSeconds.toFixed(1)} s to reply to ${quote(request.body)} from ${request.src}, but clients time out after ${this.#options.replyTimeoutMs / 1000} s`;
   }
 
   #findInvalidReply({ node, since }: Stall): string | undefined {
@@ -346,7 +347,7 @@ export class UnresponsiveNodeDetector implements Journal {
     const invalidReply = this.#findInvalidReply(silence);
     if (invalidReply) return invalidReply;
     const { node, until, asked, nextMessages } = silence;
-    const since = Math.max(silence.since, asked?.askedAt ?? 0);
+    const since = Math.max(silence.since, asked?.requestedAt ?? 0);
     const summary =
       until === undefined
         ? `${node} has sent no replies since ${this.#formatTime(since)}`

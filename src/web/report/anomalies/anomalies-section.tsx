@@ -17,35 +17,35 @@ const MAX_VISIBLE_FINDING_TYPES = 3;
  * the verdict.
  */
 export function AnomaliesSection() {
-  const { pictures, told: headline } = useReport().data;
+  const { diagrams, headline } = useReport().data;
   const [selectedIndex, setSelectedIndex] = useState(() =>
-    findInitialDiagramIndex(pictures, headline.finding),
+    findInitialDiagramIndex(diagrams, headline.finding),
   );
-  const selectedDiagram = pictures[selectedIndex];
+  const selectedDiagram = diagrams[selectedIndex];
   if (!selectedDiagram) return null;
-  const findings = [...new Set(pictures.map(({ finding }) => finding))];
-  const indexedDiagrams = pictures.map((picture, index) => ({ ...picture, index }));
+  const findings = [...new Set(diagrams.map(({ finding }) => finding))];
+  const indexedDiagrams = diagrams.map((picture, index) => ({ ...picture, index }));
   const { cause } = selectedDiagram;
   // A propagation diagram already shows the faults and messages, so it needs no cause diagram.
   const hasCauseDiagram =
     cause &&
-    selectedDiagram.picture.kind !== 'way' &&
+    selectedDiagram.picture.kind !== 'propagation' &&
     cause.faults.length + cause.messages.length > 0;
   const selectors = findings.map((finding) => (
     <FindingSelector
       key={finding}
       name={finding}
-      pictures={indexedDiagrams.filter((picture) => picture.finding === finding)}
+      diagrams={indexedDiagrams.filter((picture) => picture.finding === finding)}
       selectedIndex={selectedIndex}
       onSelect={setSelectedIndex}
     />
   ));
   return (
     <section id="anomalies" aria-label="Anomalies">
-      {selectedDiagram.words.map((text) => (
+      {selectedDiagram.caption.map((text) => (
         <p key={text}>{text}</p>
       ))}
-      {pictures.length > 1 && (
+      {diagrams.length > 1 && (
         <nav aria-label="Select an anomaly">
           {selectors.slice(0, MAX_VISIBLE_FINDING_TYPES)}
           {selectors.length > MAX_VISIBLE_FINDING_TYPES && (
@@ -70,13 +70,13 @@ export function AnomaliesSection() {
  * finding has no diagram. Diagram names use hyphens where the headline's finding name has spaces.
  */
 function findInitialDiagramIndex(
-  pictures: readonly FindingDiagram[],
+  diagrams: readonly FindingDiagram[],
   headlineFinding = '',
 ): number {
   const name = headlineFinding.replaceAll(' ', '-');
   return Math.max(
     0,
-    pictures.findIndex(({ finding }) => finding === name),
+    diagrams.findIndex(({ finding }) => finding === name),
   );
 }
 
@@ -86,20 +86,20 @@ const FINDING_LABELS = new Map([['hidden', 'missing on other nodes']]);
 /** Shows the name of one finding type, with a button for each of its diagrams. */
 function FindingSelector({
   name,
-  pictures,
+  diagrams,
   selectedIndex,
   onSelect,
 }: {
   name: string;
-  pictures: readonly (FindingDiagram & { index: number })[];
+  diagrams: readonly (FindingDiagram & { index: number })[];
   selectedIndex: number;
   onSelect: (index: number) => void;
 }) {
-  const omittedCount = (pictures[0]?.count ?? 0) - pictures.length;
+  const omittedCount = (diagrams[0]?.count ?? 0) - diagrams.length;
   return (
     <span class="finding">
       {FINDING_LABELS.get(name) ?? name}
-      {pictures.map((picture) => (
+      {diagrams.map((picture) => (
         <button
           key={picture.index}
           type="button"
@@ -117,7 +117,7 @@ function FindingSelector({
 /** Renders the diagram component for the anomaly's diagram kind. */
 function AnomalyDiagram({ picture }: Pick<FindingDiagram, 'picture'>) {
   switch (picture.kind) {
-    case 'way':
+    case 'propagation':
       return <PropagationDiagram value={picture.value} />;
     case 'timeline':
       return <OperationTimeline picture={picture} />;

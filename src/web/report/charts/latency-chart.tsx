@@ -32,11 +32,12 @@ export function LatencyChart() {
     (theme: Theme) => buildChartContent(operations, kinds, theme),
     [operations, kinds],
   );
-  const { total, oneIn, list } = operations;
+  const { total, sampleInterval, list } = operations;
   if (list.every(({ latency }) => latency === 0)) {
     return <p class="hint">All operations that received a reply took less than 1 ms.</p>;
   }
-  const samplingNote = oneIn > 1 ? ` (${total} operations, sampled 1 in ${oneIn})` : '';
+  const samplingNote =
+    sampleInterval > 1 ? ` (${total} operations, sampled 1 in ${sampleInterval})` : '';
   return (
     <>
       <TimeChart

@@ -25,7 +25,7 @@ const MAX_BUCKETS = 300;
  *   outcome that occurred.
  */
 export function computeThroughput(
-  { list, oneIn }: Pick<RecordedOperations, 'list' | 'oneIn'>,
+  { list, sampleInterval }: Pick<RecordedOperations, 'list' | 'sampleInterval'>,
   kinds: readonly string[],
 ): { times: number[]; series: RateSeries[] } {
   const invocationTimes = list.map(({ invokedAt }) => toSeconds(invokedAt));
@@ -48,7 +48,7 @@ export function computeThroughput(
           bucketCount - 1,
           Math.floor((invocationTimes[index] as number) / bucketSeconds),
         );
-        (rates[bucket] as number) += oneIn / (bucketLengths[bucket] as number);
+        (rates[bucket] as number) += sampleInterval / (bucketLengths[bucket] as number);
       }
       return rates.some((rate) => rate > 0) ? [{ kind, outcome, rates }] : [];
     }),

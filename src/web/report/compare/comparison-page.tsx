@@ -25,7 +25,7 @@ const RUN_LABELS = ['A', 'B'] as const;
 
 /** Shows two runs side by side, up to the first message that differs. */
 export function ComparisonPage({ data }: { data: Comparison }) {
-  const { told: summaryLines, runs, partedAt, others: otherRuns } = data;
+  const { summaryLines, runs, divergedAt, others: otherRuns } = data;
   const [view, setView] = useState(() => getInitialRange(data));
   const kinds = useMemo(() => runs.flatMap((run) => run.messages.map(({ type }) => type)), [runs]);
   const clients = runs
@@ -60,13 +60,13 @@ export function ComparisonPage({ data }: { data: Comparison }) {
             run={run}
             messageTypes={kinds}
             clients={clients}
-            partedAt={partedAt}
+            divergedAt={divergedAt}
             view={view}
             onView={setView}
           />
         ))}
       </div>
-      {partedAt !== undefined && (
+      {divergedAt !== undefined && (
         <p class="hint">
           The vertical line marks where the runs diverge. Both diagrams move together. Drag to pan,
           Ctrl+scroll or double-click to zoom, and click a message to see its details.
@@ -80,16 +80,16 @@ export function ComparisonPage({ data }: { data: Comparison }) {
  * Returns the time range from a few messages before the divergence until shortly after each run's
  * next message arrives.
  */
-function getInitialRange({ runs, partedAt = 0 }: Comparison): TimeRange {
-  const divergenceTime = toSeconds(partedAt);
-  const before = runs[0].messages.filter(({ sentAt }) => sentAt < partedAt);
+function getInitialRange({ runs, divergedAt = 0 }: Comparison): TimeRange {
+  const divergenceTime = toSeconds(divergedAt);
+  const before = runs[0].messages.filter(({ sentAt }) => sentAt < divergedAt);
   const first = toSeconds(
-    before.at(-INITIAL_MESSAGE_COUNT)?.sentAt ?? before[0]?.sentAt ?? partedAt,
+    before.at(-INITIAL_MESSAGE_COUNT)?.sentAt ?? before[0]?.sentAt ?? divergedAt,
   );
   const arrivalTimes = runs.flatMap(({ next, messages }) =>
     next ? (messages.find(({ id }) => id === next.id)?.arrivedAt[0] ?? next.at) : [],
   );
-  const last = toSeconds(Math.max(partedAt, ...arrivalTimes));
+  const last = toSeconds(Math.max(divergedAt, ...arrivalTimes));
   const length = Math.max(MIN_DURATION_SECONDS, divergenceTime - first, last - divergenceTime);
   return { from: divergenceTime - length, to: last + TRAILING_FRACTION * length };
 }
@@ -157,14 +157,14 @@ interface RunPanelProps {
    * lanes for all clients.
    */
   clients: readonly string[];
-  partedAt: number | undefined;
+  divergedAt: number | undefined;
   view: TimeRange;
   onView: (view: TimeRange) => void;
 }
 
 /** Shows one run's verdict and its messages around the divergence. */
-function RunPanel({ name, run, messageTypes, clients, partedAt, view, onView }: RunPanelProps) {
-  const { startedAt, address, verdict, told: summary, nodes, messages, faults, next } = run;
+function RunPanel({ name, run, messageTypes, clients, divergedAt, view, onView }: RunPanelProps) {
+  const { startedAt, address, verdict, summary, nodes, messages, faults, next } = run;
   const { table, lanes, bands, differing } = useMemo(() => {
     const messageTable = buildMessageTable(messages, messageTypes);
     const divergentMessage = messageTable.list.find(({ id }) => id === next?.id);
@@ -184,7 +184,7 @@ function RunPanel({ name, run, messageTypes, clients, partedAt, view, onView }: 
   const [selected, setSelected] = useState(differing);
   const bounds = { from: Math.min(view.from, toSeconds(messages[0]?.sentAt ?? 0)), to: table.end };
   const divergenceFraction =
-    partedAt === undefined ? -1 : (toSeconds(partedAt) - view.from) / getRangeDuration(view);
+    divergedAt === undefined ? -1 : (toSeconds(divergedAt) - view.from) / getRangeDuration(view);
   return (
     <section aria-label={`Run ${name}`}>
       <h2>

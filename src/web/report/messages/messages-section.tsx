@@ -72,11 +72,13 @@ export function MessagesSection() {
  * Describes the messages that were omitted to limit the report's size. Returns an empty string if
  * none were omitted.
  */
-function describeOmittedMessages({ messages: { before, oneIn, total } }: ReportData): string {
+function describeOmittedMessages({
+  messages: { before, sampleInterval, total },
+}: ReportData): string {
   const sentences = [
     before > 0 && `The report omits ${before} earlier ${before === 1 ? 'message' : 'messages'}. `,
-    oneIn > 1 &&
-      `The report samples 1 in ${oneIn} of ${total} messages. To see more of a later period, run "lab report --from SECONDS". `,
+    sampleInterval > 1 &&
+      `The report samples 1 in ${sampleInterval} of ${total} messages. To see more of a later period, run "lab report --from SECONDS". `,
   ].filter(Boolean);
   return sentences.join('');
 }

@@ -9,7 +9,7 @@ import { explainPropagationDelay, findSlowestValue, summarizeRun } from './summa
 export function NarrativeSection() {
   const { data } = useReport();
   const sentences = summarizeRun(data);
-  const slowest = data.pictures.length === 0 ? findSlowestValue(data) : undefined;
+  const slowest = data.diagrams.length === 0 ? findSlowestValue(data) : undefined;
   if (sentences.length === 0) return null;
   return (
     <section id="story" aria-label="Run summary">

@@ -25,8 +25,11 @@ const PADDING_FRACTION = 0.12;
  * Returns whether a message carried a value that its destination didn't have yet. `value` is an
  * index into the report's value list.
  */
-export function carriesNewValue({ news }: Pick<RecordedMessage, 'news'>, value: number): boolean {
-  return news?.includes(value) ?? false;
+export function carriesNewValue(
+  { newValues }: Pick<RecordedMessage, 'newValues'>,
+  value: number,
+): boolean {
+  return newValues?.includes(value) ?? false;
 }
 
 /**

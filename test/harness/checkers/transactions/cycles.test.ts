@@ -63,8 +63,8 @@ type Search = (graph: DependencyGraph) => ReturnType<typeof findCycles>;
 function compare(graph: DependencyGraph, search: Search): void {
   const matrix = toDependencyMatrix(graph);
   const shortestCycles = findShortestCyclesNaively(matrix);
-  const { cycles, givenUp } = search(graph);
-  expect(givenUp).toEqual([]);
+  const { cycles, incompleteSearches } = search(graph);
+  expect(incompleteSearches).toEqual([]);
   for (const cycle of cycles) expectValidCycle(cycle, matrix);
   const found = new Map<string, number>();
   for (const cycle of cycles) {
@@ -134,11 +134,11 @@ describe('findCycles', () => {
 
   it('the property detects an injected bug that classifies G-nonadjacent as G2-item', () => {
     const search: Search = (graph) => {
-      const { cycles, givenUp } = findCycles(graph);
+      const { cycles, incompleteSearches } = findCycles(graph);
       const wrong = cycles.map((cycle) =>
         cycle.kind === 'G-nonadjacent' ? { ...cycle, kind: 'G2-item' as const } : cycle,
       );
-      return { cycles: wrong, givenUp };
+      return { cycles: wrong, incompleteSearches };
     };
     const property = fc.property(edges, (edgeList) => compare(build(edgeList), search));
     expect(fc.check(property, { numRuns: 20_000, endOnFailure: true }).failed).toBe(true);
@@ -159,11 +159,11 @@ describe('findCycles', () => {
   it('finds a ring of 1,000 anti-dependencies without reaching the search limit', () => {
     const graph = new DependencyGraphBuilder(1000);
     for (let v = 0; v < 1000; v++) graph.link(v, (v + 1) % 1000, 'rw');
-    const { cycles, givenUp } = findCycles(graph.build());
+    const { cycles, incompleteSearches } = findCycles(graph.build());
     expect(cycles.map(({ kind, vertices }) => [kind, vertices.length])).toEqual([
       ['G2-item', 1000],
     ]);
-    expect(givenUp).toEqual([]);
+    expect(incompleteSearches).toEqual([]);
   });
 });
 

@@ -27,8 +27,8 @@ describe('compareRuns', () => {
       'event.body.known',
     );
     const after = await runTest('after.ts', forgetful, '--simulate');
-    const { told, options, runs } = compareRuns([before, after], (folder) => folder);
-    expect(told).toEqual([
+    const { summaryLines, options, runs } = compareRuns([before, after], (folder) => folder);
+    expect(summaryLines).toEqual([
       expect.stringMatching(
         /^The runs are identical until \d\.\d\d s\. Then n\d sends gossip to n\d in both runs, but the contents differ\.$/,
       ),
@@ -43,13 +43,13 @@ describe('compareRuns', () => {
     expect(a).toEqual(b);
 
     const { stdout } = await lab.run(['report', before, after]);
-    expect(stdout.split('\n')).toEqual([...told, join(after, 'comparison.html'), '']);
-    expect(compareRuns([before, before], String).told).toEqual([
+    expect(stdout.split('\n')).toEqual([...summaryLines, join(after, 'comparison.html'), '']);
+    expect(compareRuns([before, before], String).summaryLines).toEqual([
       'The runs are identical: every message is the same.',
     ]);
 
     const slower = await runTest('before.ts', gossip, '--simulate', '--latency', '10');
-    expect(compareRuns([before, slower], String).told.at(-1)).toMatch(
+    expect(compareRuns([before, slower], String).summaryLines.at(-1)).toMatch(
       /^The runs used different options: latency \(0 ms in A, 10 ms in B\)/,
     );
   });

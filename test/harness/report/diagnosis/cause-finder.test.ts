@@ -13,7 +13,7 @@ import { completeOptions } from '../../../../src/harness/runner/test-options.ts'
  */
 function explain(offsets: number[], schedule: Fault[], list: RecordedMessage[] = []) {
   const options = { ...completeOptions({ workload: 'kafka', nodeCount: 3 }), workload: '' };
-  const inQuestion = new Map(
+  const inEvidence = new Map(
     [1, 3, 4].map((second, event) => {
       const [invokedAt, endedAt] = [second * 1e6, second * 1e6];
       const process = second === 4 ? 1 : 0;
@@ -27,11 +27,11 @@ function explain(offsets: number[], schedule: Fault[], list: RecordedMessage[] =
   const recording = {
     span: { from: 0, to: 5e6 },
     additions: [],
-    operations: { list: [], total: 0, oneIn: 1 },
-    messages: { list, before: 0, total: list.length, oneIn: 1 },
+    operations: { list: [], total: 0, sampleInterval: 1 },
+    messages: { list, before: 0, total: list.length, sampleInterval: 1 },
     calls: new CallRecorder(),
     traffic: new TrafficSummary(),
-    inQuestion,
+    inEvidence,
   };
   const findCause = createCauseFinder(recording, { options, schedule }, []);
   return findCause({ picture: { kind: 'log', rows, polls: [{ process: 1, event: 2 }] } });

@@ -13,7 +13,10 @@ function explainRecording(
   findings: Finding[] = [],
 ): string[] {
   const options = { ...completeOptions({ workload: 'broadcast', nodeCount: 3 }), workload: '' };
-  const recordedRun = { operations: { list: [], total: 0, oneIn: 1 }, ...recording } as RecordedRun;
+  const recordedRun = {
+    operations: { list: [], total: 0, sampleInterval: 1 },
+    ...recording,
+  } as RecordedRun;
   return createLossFinder(recordedRun, { options, schedule }, findings)(7)?.why ?? [];
 }
 
@@ -26,7 +29,7 @@ const value = {
   node: 0,
   delays: [0, null, null],
 };
-const send = (dest: string, news: number[]): RecordedMessage => ({
+const send = (dest: string, newValues: number[]): RecordedMessage => ({
   id: 1,
   src: 'n0',
   dest,
@@ -34,11 +37,11 @@ const send = (dest: string, news: number[]): RecordedMessage => ({
   body: '',
   sentAt: 2e6,
   arrivedAt: [],
-  news,
+  newValues,
 });
 
 function explain(list: RecordedMessage[], schedule: Fault[] = [], findings: Finding[] = []) {
-  const messages = { list, before: 0, total: list.length, oneIn: 1 };
+  const messages = { list, before: 0, total: list.length, sampleInterval: 1 };
   return explainRecording(
     { messages, values: { list: [value, value], total: 2 } },
     schedule,
@@ -46,7 +49,7 @@ function explain(list: RecordedMessage[], schedule: Fault[] = [], findings: Find
   );
 }
 
-// The value list holds 7 twice, so the finder resolves it to index 1. A message whose `news` is
+// The value list holds 7 twice, so the finder resolves it to index 1. A message whose `newValues` is
 // `[0]` therefore carries a different value.
 it('the loss finder reports the lost message and the partition that dropped it', () => {
   const partition: Fault = {
@@ -83,8 +86,8 @@ it('the loss finder prefers the kill of the only node that had the value over a 
 });
 
 it('the loss finder reports a node that acknowledged the value but does not return it', () => {
-  const messages = { list: [send('n1', [0])], before: 0, total: 1, oneIn: 1 };
-  const forgotten = { ...value, lackedBy: [0, 1, 2] };
+  const messages = { list: [send('n1', [0])], before: 0, total: 1, sampleInterval: 1 };
+  const forgotten = { ...value, missingFrom: [0, 1, 2] };
   expect(explainRecording({ messages, values: { list: [value, forgotten], total: 2 } })).toEqual([
     'n0 acknowledged value 7 at 1.00 s, but its last read did not include the value. Does n0 store the values that it acknowledges?',
   ]);
@@ -112,11 +115,11 @@ it('the loss finder reports the message that delivered the value to a node that 
 it('the loss finder reports killed nodes that lost the value, and nothing if every node returns it', () => {
   const everywhere = { ...value, delays: [0, 1e6, 1e6] };
   const kill: Fault = { kind: 'kill', from: 3, to: 5, nodes: ['n0', 'n1'] };
-  const explainMissingAt = (lackedBy: number[]) =>
+  const explainMissingAt = (missingFrom: number[]) =>
     explainRecording(
       {
-        messages: { list: [], before: 0, total: 0, oneIn: 1 },
-        values: { list: [{ ...everywhere, lackedBy }], total: 1 },
+        messages: { list: [], before: 0, total: 0, sampleInterval: 1 },
+        values: { list: [{ ...everywhere, missingFrom }], total: 1 },
       },
       [kill],
     );
@@ -130,10 +133,10 @@ it('the loss finder does not blame a node that received the value after its last
   const read = { f: 'read', outcome: 'ok' as const, latency: 0 };
   const list = [1.9e6, 1.5e6].map((invokedAt) => ({ ...read, process: 1, invokedAt }));
   const explainWith = (delays: (number | null)[], sent: RecordedMessage[]) => {
-    const late = { ...value, delays, lackedBy: [1] };
+    const late = { ...value, delays, missingFrom: [1] };
     return explainRecording({
-      operations: { list, total: 2, oneIn: 1 },
-      messages: { list: sent, before: 0, total: sent.length, oneIn: 1 },
+      operations: { list, total: 2, sampleInterval: 1 },
+      messages: { list: sent, before: 0, total: sent.length, sampleInterval: 1 },
       values: { list: [late, late], total: 2 },
     });
   };

@@ -35,8 +35,8 @@ function explain(
   }));
   const recording = {
     additions,
-    operations: { list: [], total: 0, oneIn: 1 },
-    messages: { list, before: 0, total: list.length, oneIn: 1 },
+    operations: { list: [], total: 0, sampleInterval: 1 },
+    messages: { list, before: 0, total: list.length, sampleInterval: 1 },
   };
   return createShortfallFinder(recording, { options, schedule })({ value, process: 2 });
 }

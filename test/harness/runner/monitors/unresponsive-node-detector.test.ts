@@ -28,7 +28,7 @@ function detect(script: Script, { cpuTimeMs, fault }: ScriptOptions = {}) {
     clock,
     nodeIds: ['n0', 'n1'],
     getNode: (process) => `n${process}`,
-    patienceMs: 5000,
+    replyTimeoutMs: 5000,
     getFaultImpact: () => fault,
     getCpuTimeMs: () => cpuTimeMs?.(seconds()),
   });

@@ -16,20 +16,22 @@ describe('computeThroughput', () => {
   it.each([1, 2.3, 2.5, 2.8, 10, 650.5])(
     'reports a constant rate through the end of a steady load of %s s',
     (seconds) => {
-      const { series } = computeThroughput({ list: steady(100, seconds), oneIn: 1 }, ['read']);
+      const { series } = computeThroughput({ list: steady(100, seconds), sampleInterval: 1 }, [
+        'read',
+      ]);
       for (const rate of series[0]?.rates ?? []) expect(Math.round(rate / 5)).toBe(20);
     },
   );
 
   it('counts a timed-out operation at its invocation time, like the latency chart', () => {
     const list = [read(1.5, 'info', 5e6), ...steady(10, 8)];
-    const { times, series } = computeThroughput({ list, oneIn: 1 }, ['read']);
+    const { times, series } = computeThroughput({ list, sampleInterval: 1 }, ['read']);
     const unknown = series.find(({ outcome }) => outcome === 'info');
     expect(times[unknown?.rates.findIndex((rate) => rate > 0) ?? -1]).toBe(1.5);
   });
 
   it('scales sampled operations by the sampling factor', () => {
-    const { series } = computeThroughput({ list: steady(10, 2), oneIn: 4 }, ['read']);
+    const { series } = computeThroughput({ list: steady(10, 2), sampleInterval: 4 }, ['read']);
     expect(series[0]?.rates[0]).toBe(40);
   });
 });

@@ -24,7 +24,7 @@ const operation = (invokedAt: number, outcome: 'ok' | 'fail' | 'info', f = 'read
 const uneventfulRun = {
   summary: [],
   faults: [],
-  operations: { list: [operation(0, 'ok')], total: 1, oneIn: 1 },
+  operations: { list: [operation(0, 'ok')], total: 1, sampleInterval: 1 },
 } as unknown as ReportData;
 
 describe('run summary', () => {
@@ -48,7 +48,7 @@ describe('run summary', () => {
       ...uneventfulRun,
       faults: [{ kind: 'kill', from: 10, to: 20, text: '' }],
       effects: [{ count: 1, text: '1 node killed' }],
-      operations: { list, total: 4, oneIn: 1 },
+      operations: { list, total: 4, sampleInterval: 1 },
     };
     expect(summarizeRun(run)).toEqual([
       'Fault effects: 1 node killed.',
@@ -68,11 +68,11 @@ describe('run summary', () => {
   });
 
   it('explains a propagation delay caused by lost messages', () => {
-    const lost = { news: [0], lostTo: 'n2 was down' };
+    const lost = { newValues: [0], lostTo: 'n2 was down' };
     const list = [
       lost,
-      { news: [0] },
-      { ...lost, news: [1] },
+      { newValues: [0] },
+      { ...lost, newValues: [1] },
       { ...lost, lostTo: 'n1 → n2 was partitioned' },
     ];
     const run = { messages: { list }, run: { nodes: [] } } as unknown as ReportData;
@@ -90,7 +90,7 @@ describe('run summary', () => {
       src,
       dest,
       sentAt,
-      news: [0],
+      newValues: [0],
     });
     const list = [message('n0', 'n1', 1e4), message('n1', 'n2', 3e5)];
     const run = {

@@ -64,7 +64,7 @@ export function createBuggyFinder(distort: Distortion, hasTimeEdges = true): Ano
       const realTime = model === 'strict-serializable';
       const session = model !== 'serializable';
       const time = !hasTimeEdges || !session ? 'none' : realTime ? 'realtime' : 'process';
-      const options = { time, promises: { realTime, session } } as const;
+      const options = { time, guarantees: { realTime, session } } as const;
       const buggy = withDistortion(original, distort);
       const { anomalies } = analyzeTransactions(buggy, extractTransactions<R>(events), options);
       const forbidden = getProhibitedAnomalies([realTime ? 'strong-serializable' : model]);
