@@ -1,12 +1,16 @@
 import { formatWordList } from '../../utils/format.ts';
 import type { Suspicion } from '../finding.ts';
-import { AnomalyCollector, formatTransactionName, type CycleStep } from './anomaly-collector.ts';
-import { type Dependency, DependencyGraphBuilder } from './dependency-graph.ts';
-import { type Cycle, findCycles } from './cycles.ts';
+import {
+  AnomalyCollector,
+  formatTransactionName,
+  type CycleStep,
+} from './anomalies/anomaly-collector.ts';
+import { type Dependency, DependencyGraphBuilder } from './graph/dependency-graph.ts';
+import { type Cycle, findCycles } from './graph/cycles.ts';
 import { mayHaveCommitted, type Transaction } from './transaction.ts';
 import { indexWrites } from './write-index.ts';
-import { findReadAnomalies, findLostUpdates } from './read-anomalies.ts';
-import { findUnseenWrites } from './unseen-writes.ts';
+import { findReadAnomalies, findLostUpdates } from './anomalies/read-anomalies.ts';
+import { findUnseenWrites } from './anomalies/unseen-writes.ts';
 import type {
   DataDependencies,
   IndexedHistory,

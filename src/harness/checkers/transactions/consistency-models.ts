@@ -1,4 +1,4 @@
-import { ANOMALIES } from './anomaly-types.ts';
+import { ANOMALIES } from './anomalies/anomaly-types.ts';
 
 /**
  * A consistency model from Elle 0.2.2. The names and implications follow Adya ("Weak Consistency",

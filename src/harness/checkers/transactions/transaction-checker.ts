@@ -21,8 +21,8 @@ import {
   getRuledOutModels,
 } from './consistency-models.ts';
 import { AmbiguousWritesError } from './write-index.ts';
-import { listAppend } from './list-append.ts';
-import { rwRegister } from './rw-register.ts';
+import { listAppend } from './lists/list-append.ts';
+import { rwRegister } from './registers/rw-register.ts';
 import type { TransactionWorkload, VersionGuarantees } from './transaction-workload.ts';
 import type { MicroOperation, Transaction } from './transaction.ts';
 

@@ -1,5 +1,5 @@
-import type { AnomalyCollector } from './anomaly-collector.ts';
-import type { Dependency, DependencyGraphBuilder } from './dependency-graph.ts';
+import type { AnomalyCollector } from './anomalies/anomaly-collector.ts';
+import type { Dependency, DependencyGraphBuilder } from './graph/dependency-graph.ts';
 import type { TransactionValue, Transaction } from './transaction.ts';
 import type { WriteIndex } from './write-index.ts';
 

@@ -1,13 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from '../../../support/fast-check.ts';
-import { classifyCycle } from '../../../../src/harness/checkers/transactions/cycles.ts';
+import { classifyCycle } from '../../../../src/harness/checkers/transactions/graph/cycles.ts';
 import {
   DEPENDENCIES,
   type Dependency,
   type DependencyGraph,
   DependencyGraphBuilder,
-} from '../../../../src/harness/checkers/transactions/dependency-graph.ts';
-import { findCycles } from '../../../../src/harness/checkers/transactions/cycles.ts';
+} from '../../../../src/harness/checkers/transactions/graph/dependency-graph.ts';
+import { findCycles } from '../../../../src/harness/checkers/transactions/graph/cycles.ts';
 import {
   findShortestCyclesNaively,
   type Matrix,

@@ -1,7 +1,7 @@
 import {
   classifyCycle,
   type CycleClass,
-} from '../../../../../src/harness/checkers/transactions/cycles.ts';
+} from '../../../../../src/harness/checkers/transactions/graph/cycles.ts';
 import {
   DEPENDENCIES,
   type Dependency,
@@ -10,7 +10,7 @@ import {
   JUNCTION_EDGE,
   getEdgeTarget,
   getEdgeType,
-} from '../../../../../src/harness/checkers/transactions/dependency-graph.ts';
+} from '../../../../../src/harness/checkers/transactions/graph/dependency-graph.ts';
 
 /**
  * The dependency types between each pair of transactions, with junction vertices resolved. If an

@@ -4,15 +4,15 @@ import { analyzeTransactions } from '../../../../../src/harness/checkers/transac
 import type {
   Dependency,
   DependencyGraphBuilder,
-} from '../../../../../src/harness/checkers/transactions/dependency-graph.ts';
+} from '../../../../../src/harness/checkers/transactions/graph/dependency-graph.ts';
 import { getProhibitedAnomalies } from '../../../../../src/harness/checkers/transactions/consistency-models.ts';
 import {
   readTransactions,
   type TransactionWorkloadName,
 } from '../../../../../src/harness/checkers/transactions/transaction-checker.ts';
 import type { Transaction } from '../../../../../src/harness/checkers/transactions/transaction.ts';
-import { listAppend } from '../../../../../src/harness/checkers/transactions/list-append.ts';
-import { rwRegister } from '../../../../../src/harness/checkers/transactions/rw-register.ts';
+import { listAppend } from '../../../../../src/harness/checkers/transactions/lists/list-append.ts';
+import { rwRegister } from '../../../../../src/harness/checkers/transactions/registers/rw-register.ts';
 import type {
   DataDependencies,
   TransactionWorkload,

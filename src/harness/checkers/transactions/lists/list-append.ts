@@ -1,18 +1,18 @@
-import type { AnomalyCollector } from './anomaly-collector.ts';
+import type { AnomalyCollector } from '../anomalies/anomaly-collector.ts';
 import {
   type ListState,
   mayHaveCommitted,
   type TransactionValue,
   formatTransactionValue,
   type Transaction,
-} from './transaction.ts';
+} from '../transaction.ts';
 import { EMPTY_LIST, ListVersions, inferListVersions } from './list-versions.ts';
 import type {
   InternalContradiction,
   DataDependencies,
   IndexedHistory,
   TransactionWorkload,
-} from './transaction-workload.ts';
+} from '../transaction-workload.ts';
 
 /**
  * The analysis for `txn-list-append`. Lists are append-only, so each read reveals the order of all

@@ -1,9 +1,9 @@
-import { clip } from '../../../node/wire/quote.ts';
-import { type Evidence, Suspicion } from '../finding.ts';
-import type { CycleDiagramData } from '../anomaly-diagram.ts';
-import type { Dependency } from './dependency-graph.ts';
+import { clip } from '../../../../node/wire/quote.ts';
+import { type Evidence, Suspicion } from '../../finding.ts';
+import type { CycleDiagramData } from '../../anomaly-diagram.ts';
+import type { Dependency } from '../graph/dependency-graph.ts';
 import { ANOMALIES } from './anomaly-types.ts';
-import { formatTransactionValue, type Transaction } from './transaction.ts';
+import { formatTransactionValue, type Transaction } from '../transaction.ts';
 
 /** One edge of a dependency cycle, with its explanation. */
 export interface CycleStep {

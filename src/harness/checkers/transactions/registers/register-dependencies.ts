@@ -1,14 +1,14 @@
-import { groupBy } from '../../utils/group-by.ts';
-import type { Dependency, DependencyGraphBuilder } from './dependency-graph.ts';
+import { groupBy } from '../../../utils/group-by.ts';
+import type { Dependency, DependencyGraphBuilder } from '../graph/dependency-graph.ts';
 import {
   type RegisterState,
   type TransactionValue,
   formatTransactionValue,
   type Transaction,
-} from './transaction.ts';
+} from '../transaction.ts';
 import type { RegisterHistory, RegisterVersion } from './register-accesses.ts';
 import type { VersionEdge, VersionEvidence, VersionOrder } from './register-order.ts';
-import type { DataDependencies, DependencyEvidence } from './transaction-workload.ts';
+import type { DataDependencies, DependencyEvidence } from '../transaction-workload.ts';
 
 type Txn = Transaction<RegisterState>;
 

@@ -1,13 +1,13 @@
-import { getOrAdd } from '../../utils/get-or-add.ts';
+import { getOrAdd } from '../../../utils/get-or-add.ts';
 import {
   getExternalAccesses,
   type RegisterState,
   type TransactionValue,
   type Transaction,
-} from './transaction.ts';
+} from '../transaction.ts';
 import type { RegisterHistory, RegisterVersion } from './register-accesses.ts';
 import { getUpdateEdges, type VersionEdge, type VersionOrder } from './register-order.ts';
-import type { IndexedHistory, VersionGuarantees } from './transaction-workload.ts';
+import type { IndexedHistory, VersionGuarantees } from '../transaction-workload.ts';
 
 type Txn = Transaction<RegisterState>;
 

@@ -1,11 +1,11 @@
-import { getOrAdd } from '../../utils/get-or-add.ts';
+import { getOrAdd } from '../../../utils/get-or-add.ts';
 import {
   getExternalAccesses,
   type RegisterState,
   type TransactionValue,
   type Transaction,
-} from './transaction.ts';
-import type { IndexedHistory } from './transaction-workload.ts';
+} from '../transaction.ts';
+import type { IndexedHistory } from '../transaction-workload.ts';
 
 /** One version of a register. The initial version has the value `null`. */
 export interface RegisterVersion {

@@ -3,12 +3,12 @@ import {
   type TransactionValue,
   formatTransactionValue,
   type Transaction,
-} from './transaction.ts';
+} from '../transaction.ts';
 import { readRegisters } from './register-accesses.ts';
 import { createRegisterDependencies } from './register-dependencies.ts';
 import { orderLikeElle } from './register-order.ts';
 import { inferStrictVersionOrder } from './register-strict-order.ts';
-import type { InternalContradiction, TransactionWorkload } from './transaction-workload.ts';
+import type { InternalContradiction, TransactionWorkload } from '../transaction-workload.ts';
 
 /**
  * The analysis for `txn-rw-register`. A read reveals only the last write, so the version order must

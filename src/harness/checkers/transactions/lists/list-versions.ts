@@ -1,12 +1,12 @@
-import { getOrAdd } from '../../utils/get-or-add.ts';
-import type { AnomalyCollector } from './anomaly-collector.ts';
+import { getOrAdd } from '../../../utils/get-or-add.ts';
+import type { AnomalyCollector } from '../anomalies/anomaly-collector.ts';
 import {
   type ListState,
   type TransactionValue,
   formatTransactionValue,
   type Transaction,
-} from './transaction.ts';
-import type { IndexedHistory } from './transaction-workload.ts';
+} from '../transaction.ts';
+import type { IndexedHistory } from '../transaction-workload.ts';
 
 /** Represents the version of a list before the first append. */
 export const EMPTY_LIST = Symbol('empty');

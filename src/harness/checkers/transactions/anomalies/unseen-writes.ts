@@ -1,7 +1,7 @@
-import { Suspicion } from '../finding.ts';
-import { findStrongComponents } from './strong-components.ts';
-import type { TransactionValue, Transaction } from './transaction.ts';
-import type { IndexedHistory, TransactionWorkload } from './transaction-workload.ts';
+import { Suspicion } from '../../finding.ts';
+import { findStrongComponents } from '../graph/strong-components.ts';
+import type { TransactionValue, Transaction } from '../transaction.ts';
+import type { IndexedHistory, TransactionWorkload } from '../transaction-workload.ts';
 
 const UNSEEN_WRITES_HINT =
   'Check that nodes replicate writes to each other and look them up by the same key. Keys are numbers, but they become strings when used as JSON object keys.';

@@ -1,5 +1,5 @@
-import { getOrAdd } from '../../utils/get-or-add.ts';
-import { formatWordList } from '../../utils/format.ts';
+import { getOrAdd } from '../../../utils/get-or-add.ts';
+import { formatWordList } from '../../../utils/format.ts';
 import {
   type AnomalyCollector,
   type CycleStep,
@@ -10,9 +10,9 @@ import {
   type TransactionValue,
   formatTransactionValue,
   type Transaction,
-} from './transaction.ts';
-import type { ValueWriter } from './write-index.ts';
-import type { IndexedHistory, TransactionWorkload } from './transaction-workload.ts';
+} from '../transaction.ts';
+import type { ValueWriter } from '../write-index.ts';
+import type { IndexedHistory, TransactionWorkload } from '../transaction-workload.ts';
 
 /**
  * Finds reads that are invalid in any transaction order: G1a, G1b, internal, thin-air, and future

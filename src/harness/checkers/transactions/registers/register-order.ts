@@ -1,6 +1,6 @@
-import type { AnomalyCollector } from './anomaly-collector.ts';
-import { findStrongComponents } from './strong-components.ts';
-import { type TransactionValue, formatTransactionValue, type Transaction } from './transaction.ts';
+import type { AnomalyCollector } from '../anomalies/anomaly-collector.ts';
+import { findStrongComponents } from '../graph/strong-components.ts';
+import { type TransactionValue, formatTransactionValue, type Transaction } from '../transaction.ts';
 import type { RegisterHistory, RegisterVersion } from './register-accesses.ts';
 
 /** The reason why one version of a register precedes another. */
