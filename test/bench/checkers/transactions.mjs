@@ -16,9 +16,9 @@ const { TransactionChecker } = await loadSource(
   'src/harness/checkers/transactions/transaction-checker.ts',
 );
 const { TestChecker } = await loadSource('src/harness/checkers/test-checker.ts');
-const { findCycles } = await loadSource('src/harness/checkers/transactions/cycles.ts');
+const { findCycles } = await loadSource('src/harness/checkers/transactions/graph/cycles.ts');
 const { DependencyGraphBuilder } = await loadSource(
-  'src/harness/checkers/transactions/dependency-graph.ts',
+  'src/harness/checkers/transactions/graph/dependency-graph.ts',
 );
 
 /** Checks a history for strict serializability. */
