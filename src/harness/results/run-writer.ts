@@ -127,7 +127,7 @@ export class RunWriter implements Journal {
 
   received({ id, src, dest }: NetworkMessage, time: Nanoseconds): void {
     this.#received[isClient(src) || isClient(dest) ? 'clients' : 'servers']++;
-    this.#messages.add(`{"time":${time},"type":"recv","id":${id}}`);
+    this.#messages.add(JSON.stringify({ time, type: 'recv', id }));
   }
 
   /**

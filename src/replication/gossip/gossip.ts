@@ -72,8 +72,7 @@ export function createGossipContext<L extends ReplicatedLog>(
   const [hub] = sortNodeIds(input.nodeIds);
   const hubs = hub === undefined || hub === input.nodeId ? [] : [hub];
   const origin = `${input.nodeId}:${input.incarnation}`;
-  // The spreads come last so that all nodes' contexts share a hidden class in V8.
-  return { origin, budgetMs, hubs, followers: [], sentLog: stored.log, ...rest, ...stored };
+  return { ...rest, ...stored, origin, budgetMs, hubs, followers: [], sentLog: stored.log };
 }
 
 const getLinkId = (peer: EndpointId) => `link.${peer}`;

@@ -63,7 +63,7 @@ export class TestClient {
       this.#timedOutIds.add(msgId);
       onComplete(undefined, this.#lastUnmatchedReply);
     }, timeoutMs);
-    const bodyWithId = Object.assign({}, body, { msg_id: msgId });
+    const bodyWithId = { ...body, msg_id: msgId };
     this.#pendingRequests.set(msgId, { dest, body: bodyWithId, timer, settle: onComplete });
     network.send(this.id, dest, bodyWithId);
   }

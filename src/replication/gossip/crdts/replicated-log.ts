@@ -45,9 +45,7 @@ export function advanceVersion(
   version: VersionVector,
   ranges: readonly EntryRange[],
 ): VersionVector {
-  let advanced: Record<Origin, number> | undefined;
-  for (const { origin, upTo } of ranges) {
-    if (upTo > (version[origin] ?? 0)) (advanced ??= { ...version })[origin] = upTo;
-  }
-  return advanced ?? version;
+  const newRanges = ranges.filter(({ origin, upTo }) => upTo > (version[origin] ?? 0));
+  if (newRanges.length === 0) return version;
+  return { ...version, ...Object.fromEntries(newRanges.map(({ origin, upTo }) => [origin, upTo])) };
 }

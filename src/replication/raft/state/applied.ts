@@ -97,7 +97,7 @@ const initialMetadata = {
 /** Returns the applied state of a node that hasn't applied any entries. */
 export function createInitialApplied(service: ReplicatedService): Applied {
   const { initial: state } = getDefinitionForVersion(service, initialMetadata.versions.service);
-  return Object.assign({}, initialMetadata, { state });
+  return { ...initialMetadata, state };
 }
 
 /** Converts the applied state to its snapshot form. */

@@ -70,7 +70,7 @@ export function becomeLeader(step: RaftStep): void {
     followers: Object.fromEntries(
       getRaftPeers(state).map((peer) => [
         peer,
-        Object.assign({}, initialFollowerState, { supports: peerVersions?.get(peer) }),
+        { ...initialFollowerState, supports: peerVersions?.get(peer) },
       ]),
     ),
     versions: state.applied.versions,
