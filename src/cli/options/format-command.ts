@@ -67,7 +67,7 @@ export function getNonDefaultOptions(
   };
 }
 
-/** A command line with a node: `lab verify -w broadcast --bin mine.ts --kills 1`. */
+/** A command line with a node: `maelstate verify -w broadcast --bin mine.ts --kills 1`. */
 export function formatNodeCommand(
   command: string,
   { workload }: Pick<TestOptions, 'workload'>,

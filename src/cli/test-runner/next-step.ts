@@ -20,7 +20,7 @@ import {
 } from '../options/format-command.ts';
 import type { PreparedTest } from './prepare-test.ts';
 
-/** The bounds of `lab verify` that allow the same faults. */
+/** The bounds of `maelstate verify` that allow the same faults. */
 const boundByFault: { [K in FaultKind]?: string } = {
   partition: '--drops',
   'one-way': '--drops',

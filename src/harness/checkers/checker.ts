@@ -59,7 +59,7 @@ export interface CheckResult {
   figures?: Record<string, unknown>;
   /** Human-readable summary lines. Defaults to one line for each entry in `figures`. */
   summary?: readonly CheckerSummaryLine[];
-  /** The worst latency in this run. `lab explore` reports the run with the highest value. */
+  /** The worst latency in this run. `maelstate explore` reports the run with the highest value. */
   slowest?: WorstLatency;
 }
 

@@ -9,7 +9,7 @@ export interface WorstCase {
   what?: string;
 }
 
-/** Aggregated results of a fuzzing session. `lab explore` prints and saves this object. */
+/** Aggregated results of a fuzzing session. `maelstate explore` prints and saves this object. */
 export interface Exploration {
   runs: number;
   verdicts: { valid: number; invalid: number; unknown: number };

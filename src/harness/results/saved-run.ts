@@ -89,7 +89,7 @@ export function readRunFile(folder: string): StartedRun | SavedRun | undefined {
 }
 
 /**
- * Returns whether a run has a failure that `lab play` can replay. Only simulated runs are
+ * Returns whether a run has a failure that `maelstate play` can replay. Only simulated runs are
  * deterministic.
  */
 export function isReplayableFailure(run: StartedRun | SavedRun): boolean {

@@ -43,7 +43,7 @@ export class RunInspection implements Journal {
   /**
    * Starts collecting records.
    *
-   * @param viewerUrl The URL of `lab serve` or another server that accepts inspection records.
+   * @param viewerUrl The URL of `maelstate serve` or another server that accepts inspection records.
    */
   static async start(run: RunRecord, store: RunWriter, viewerUrl: string): Promise<RunInspection> {
     const inspection = new RunInspection(run, store, viewerUrl);
@@ -108,7 +108,7 @@ export class RunInspection implements Journal {
         ? ` (${this.#omittedCount} ${this.#omittedCount === 1 ? 'record' : 'records'} omitted)`
         : '';
     const viewerNote = this.#viewer.isUnreachable
-      ? `. No viewer was listening at ${this.#viewerUrl}. Run "lab serve" to view this run and watch later runs live`
+      ? `. No viewer was listening at ${this.#viewerUrl}. Run "npx maelstate serve" to view this run and watch later runs live`
       : ', also sent to the viewer';
     return `${join(this.#store.folder, INSPECTION_FILE)}${omittedNote}${viewerNote}`;
   }

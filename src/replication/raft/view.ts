@@ -7,7 +7,7 @@ import { describeRejection, isSameLogSlot, type LogSlot, getLogSlots } from './r
 import { getRaftRole } from './status.ts';
 
 /**
- * The `View` for Raft nodes. It shows each node's role, term, vote, and log in `lab play`, and
+ * The `View` for Raft nodes. It shows each node's role, term, vote, and log in `maelstate play`, and
  * defines the Raft safety invariants that the harness checks.
  *
  * @example
@@ -174,7 +174,7 @@ function getEntryBox(entry: Entry, isEntryCommitted = false): LogBox {
     const rejection = isEntryCommitted && rejectedEntries.has(entry) && { isRefused: true };
     cache.set(
       entry,
-      (box = { isCommitted: isEntryCommitted, ...describeEntry(entry), ...rejection }),
+      (box = { ...describeEntry(entry), isCommitted: isEntryCommitted, ...rejection }),
     );
   }
   return box;

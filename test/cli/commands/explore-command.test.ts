@@ -9,7 +9,7 @@ const bin = join(import.meta.dirname, '../../../bin/simple-gossip');
 const exploreArgs =
   `explore -w broadcast --bin ${bin} --node-count 3 --time-limit 3 --rate 50 --jobs 2`.split(' ');
 
-describe('lab explore when interrupted', () => {
+describe('explore when interrupted', () => {
   it('reports UNKNOWN and the number of skipped runs', async () => {
     const { child, end } = lab.start([...exploreArgs, '--runs', '100000']);
     // The first progress line shows that exploration started.
@@ -20,7 +20,7 @@ describe('lab explore when interrupted', () => {
   });
 });
 
-describe('lab explore when a run fails', () => {
+describe('explore when a run fails', () => {
   // A node that is killed before it gossips loses the values that it acknowledged.
   const args = '--nemesis kill,slow --nemesis-interval 1 --seed 1 --runs 4'.split(' ');
   const store = join(lab.folder, 'failing/store/latest');

@@ -1,5 +1,5 @@
 // Runs the example nodes and a faulty node under the real Maelstrom, checks the same histories with
-// `bin/lab check`, and compares the verdicts. To select tests by test name, node, or workload:
+// `maelstate check`, and compares the verdicts. To select tests by test name, node, or workload:
 //
 //   npm run test:maelstrom -- echo "wrong kafka"
 import { spawnSync } from 'node:child_process';
@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { printTable } from '../../bench/support/compare.mjs';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const lab = join(root, 'bin/lab');
+const maelstate = join(root, 'bin/maelstate');
 const wrongNode = fileURLToPath(new URL('wrong-node.mjs', import.meta.url));
 
 const TIME_LIMIT_SECONDS = 5;
@@ -30,7 +30,7 @@ const INSTALL_INSTRUCTIONS = `Maelstrom not found. Add it to the PATH, or set MA
 const LOAD_OPTIONS = ['--node-count', '3', '--rate', '30'];
 const PARTITION_OPTIONS = ['--nemesis', 'partition', '--nemesis-interval', '1'];
 const WORKLOAD_OPTIONS = { 'lin-kv': ['--concurrency', '2n'] };
-/** Options that both `maelstrom test` and `bin/lab check` need. */
+/** Options that both `maelstrom test` and `maelstate check` need. */
 const CHECKER_OPTIONS = { 'txn-rw-register': ['--consistency-models', 'read-committed'] };
 
 /** The workload of each example node. */
@@ -129,7 +129,7 @@ function runTest(maelstrom, { name, workload, args, expected, seconds = TIME_LIM
     theirs === 'error'
       ? 'not run'
       : runForVerdict(
-          [process.execPath, lab, 'check', 'store/latest', ...checkerArgs],
+          [process.execPath, maelstate, 'check', 'store/latest', ...checkerArgs],
           directory,
           'check.log',
           (output) => /^(VALID|INVALID|UNKNOWN)\b/m.exec(output)?.[1].toLowerCase(),

@@ -9,7 +9,7 @@ import {
   playedNodes,
 } from '../../test-runner/player-page.ts';
 
-/** The options of `lab serve`. */
+/** The options of `maelstate serve`. */
 export interface ServeFlags {
   /** 0 picks a free port. */
   port: number;

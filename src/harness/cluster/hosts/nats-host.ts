@@ -58,7 +58,7 @@ export class NatsHost implements Host {
     processes?: Host,
   ): Promise<NatsHost> {
     return new NatsHost(
-      await NatsTransport.connect(nats, cluster, 'lab test', log),
+      await NatsTransport.connect(nats, cluster, 'maelstate test', log),
       cluster,
       processes,
     );

@@ -26,7 +26,7 @@ export async function exploreOnNats(
   log: (text: string) => void,
 ): Promise<Exploration> {
   const { seeds, onProgress, signal, options: test, args, builtNode, customWorkload } = options;
-  const connection = await connectToNats(url, 'lab explore');
+  const connection = await connectToNats(url, 'maelstate explore');
   const queue = await RunQueue.open(connection);
   /**
    * Aborts the exploration after a JetStream error, because the remaining results can't be stored.

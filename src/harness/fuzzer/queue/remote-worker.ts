@@ -47,7 +47,7 @@ export async function runExploreWorker(
   url: string,
   { jobs, signal, log }: WorkOptions,
 ): Promise<void> {
-  const connection = await connectToNats(url, 'lab work');
+  const connection = await connectToNats(url, 'maelstate worker');
   const queue = await RunQueue.open(connection);
   const tasks = await queue.openTaskConsumer();
   const concurrency = jobs ?? availableParallelism();

@@ -78,7 +78,7 @@ function describeOmittedMessages({
   const sentences = [
     before > 0 && `The report omits ${before} earlier ${before === 1 ? 'message' : 'messages'}. `,
     sampleInterval > 1 &&
-      `The report samples 1 in ${sampleInterval} of ${total} messages. To see more of a later period, run "lab report --from SECONDS". `,
+      `The report samples 1 in ${sampleInterval} of ${total} messages. To see more of a later period, run "npx maelstate report --from SECONDS". `,
   ].filter(Boolean);
   return sentences.join('');
 }
