@@ -158,6 +158,6 @@ it.concurrent('two concurrent lab test runs share a store and finish when stdout
   for (const { child } of runs) child.stdout?.destroy();
   expect((await Promise.all(runs.map(({ end }) => end))).map((run) => run.status)).toEqual([0, 0]);
   const store = join(lab.folder, 'shared/store');
-  expect(readdirSync(join(store, 'broadcast'))).toHaveLength(2);
-  expect(readdirSync(store).toSorted()).toEqual(['broadcast', 'latest']);
+  expect(readdirSync(join(store, 'broadcast'))).toHaveLength(3); // Two runs and `latest`.
+  expect(readdirSync(store).toSorted()).toEqual(['broadcast', 'current', 'latest']);
 });
