@@ -70,7 +70,7 @@ const configuration: Row[] = [
   ['listens on port', 'SERVICE_PORT'],
   ['| `--election-timeout`', getDefault('--election-timeout'), getMinimum('--election-timeout')],
   ['| `--leader-wait-timeout`', getDefault('--leader-wait-timeout')],
-  ['| `--kept-entries`', getDefault('--kept-entries'), defaultTunables.keptLength],
+  ['| `--kept-entries`', getDefault('--kept-entries'), defaultTunables.retainedLength],
   ['| `--retention`', getDefault('--retention')],
   ['| `--history`', getDefault('--history'), getMinimum('--history')],
   ['| `--history-size`', getDefault('--history-size'), getMaximum('--history-size')],

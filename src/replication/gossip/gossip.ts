@@ -91,7 +91,7 @@ function connect(
   { log, budgetMs, now, hubs }: GossipContext,
   peer: EndpointId,
   enqueue: Enqueue,
-  options: Pick<LinkInput, 'greeting' | 'graceEndsAt'> = {},
+  options: Pick<LinkInput, 'firstMessage' | 'graceEndsAt'> = {},
 ): void {
   const follows = hubs.includes(peer);
   const input = { peer, follows, budgetMs, now, log, ...options };

@@ -26,7 +26,7 @@ export interface LinkInput {
  * The context of a `link` actor. Each side of a link numbers its messages consecutively. A gap in
  * the numbers, or a missing acknowledgment, triggers an exchange of version vectors.
  */
-export interface LinkState extends Required<Omit<LinkInput, 'greeting'>> {
+export interface LinkState extends Required<Omit<LinkInput, 'firstMessage'>> {
   timing: ReturnType<typeof computeGossipTiming>;
   /** The version vector that the peer will have once all in-flight messages arrive. */
   assumedVersion: VersionVector;

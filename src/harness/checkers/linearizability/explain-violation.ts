@@ -143,7 +143,7 @@ function findLastValidPosition(
  */
 function describeViolation(
   failed: FailedSearch,
-  explanation: Omit<LinearizabilityViolation, 'words'>,
+  explanation: Omit<LinearizabilityViolation, 'sentences'>,
   misfit: OperationIndex,
   next?: OperationIndex,
 ): string[] {

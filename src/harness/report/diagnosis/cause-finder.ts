@@ -44,7 +44,7 @@ interface FoundCause extends Cause {
 /**
  * The text of a cause. `why` holds facts that the recording proves, and `asks` holds hypotheses.
  */
-type Explanation = Partial<Pick<FoundCause, 'why' | 'asks' | 'blames'>>;
+type Explanation = Partial<Pick<FoundCause, 'why' | 'asks' | 'suspectedFaults'>>;
 
 /** The faults and messages of a run. */
 interface RunContext {
