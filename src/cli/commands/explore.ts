@@ -1,5 +1,4 @@
 import { ensureNodeBuilt, loadBuiltNode } from '../../bundler/load-node.ts';
-import type { NodeProgram } from '../../node/api/define-node.ts';
 import { createLog } from '../../node/runtime/log.ts';
 import { parseNodeArguments } from '../../node/runtime/options/command-line.ts';
 import { MIN_NEMESIS_INTERVALS } from '../../harness/faults/generate-schedule.ts';
@@ -168,9 +167,9 @@ function save(file: string, exploration: Exploration): void {
 /** Waits for shrinking to finish, then reruns and prints the minimized failing test. */
 async function showFailure(
   failure: Failure,
-  node: NodeCommand & { program: NodeProgram },
+  node: NodeCommand & { program: ReturnType<typeof parseNodeArguments> },
 ): Promise<void> {
-  const { bin, program } = node;
+  const { bin, args, program } = node;
   const command = formatTestCommand(failure.options, node, true);
   print('');
   printRows([['failure', command, 'copy']]);
@@ -183,10 +182,9 @@ async function showFailure(
   const shown = await performTest({ options, node }, { strict: true });
   print(`\n${shown.text}`);
   const choices = await convertFailureToScenario(options, program);
-  if (choices)
-    await printCounterexample(choices, createMachineTarget(program, resolveTestWorkload(options)), {
-      bin,
-    });
+  if (!choices) return;
+  const target = createMachineTarget(program, resolveTestWorkload(options));
+  await printCounterexample(choices, target, { bin, args, options: program.changedOptions });
 }
 
 function describeSize(options: TestOptions, isSmallest: boolean): string {
