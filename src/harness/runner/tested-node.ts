@@ -129,12 +129,14 @@ export class TestedNode {
    * cluster.
    */
   async tell(body: Body, src = this.#nodeIds[1] ?? this.#id): Promise<void> {
+    if (hasNodeMicrotasks()) await this.#settle(); // Let the node finish starting.
     this.#node.deliver(src, body);
     await this.#settle();
   }
 
   /** Advances simulated time by `ms` milliseconds and fires the timers that expire. */
   async pass(ms: number): Promise<void> {
+    if (hasNodeMicrotasks()) await this.#settle(); // Let the node finish starting.
     const end = this.#clock.now() / NANOSECONDS_PER_MS + ms;
     await this.#advanceUntil(ms, () => false);
     this.#clock.advance(end - this.#clock.now() / NANOSECONDS_PER_MS);
