@@ -25,7 +25,7 @@ const readLatest = (name: string) => readFileSync(join(folder, 'store/latest', n
 function simulate(node: string, workload: string, options = '') {
   const bin = join(import.meta.dirname, '../../../../bin', node);
   return run(
-    `test --simulate --seed 1 -w ${workload} --bin ${bin} --node-count 3 --time-limit 5 --rate 30 ${options}`.trim(),
+    `test --simulate --seed 1 -w ${workload} --bin ${bin} --node-count 3 --time-limit 3 --rate 30 ${options}`.trim(),
   );
 }
 
