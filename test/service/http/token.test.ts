@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { connect } from 'maelstate/client';
 import { defineService, request, Type } from 'maelstate/raft';
 import { serve } from 'maelstate/service';
 import cart from '../../support/actors/cart.ts';
@@ -84,6 +85,21 @@ test('a group of services exempts only its probes, even if a key is named health
     await served.close();
   }
 }, 30_000);
+
+test.each(['\n', '\r\n'])('a token that ends in %j works with and without it', async (end) => {
+  const port = await findFreePort();
+  const served = await serve(cart, { ...options, port, token: token + end });
+  try {
+    for (const password of [token, token + end]) {
+      const client = await connect('cart', { address: `http://:${password}@127.0.0.1:${port}` });
+      expect(await client.undelivered()).toEqual([]);
+    }
+    const headers = { authorization: `Bearer ${token}` };
+    expect((await fetch(`http://127.0.0.1:${port}/status`, { headers })).status).toBe(200);
+  } finally {
+    await served.close();
+  }
+});
 
 test('a group of services validates its HTTP options like a single service', async () => {
   const start = serve({ cart }, { ...options, port: 0, token: 'short' });
