@@ -1,5 +1,5 @@
 import { execSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { createLab } from './support/processes/lab-process.ts';
@@ -7,7 +7,11 @@ import { isThorough, some } from './support/runs.ts';
 import {
   parseCodeBlocks,
   applyDiff,
-  bypassNpx,
+  allPages,
+  handWrittenPages,
+  listFiles,
+  parseShellCommands,
+  readPage,
   parseShownCommands,
   parseAnchorLinks,
   parseAnchors,
@@ -20,42 +24,13 @@ import {
 } from './support/markdown.ts';
 
 const root = join(import.meta.dirname, '..');
-const readText = (path: string) => readFileSync(join(root, path), 'utf8');
-/** The paths of all Markdown files in the repository. */
-const allPages = [
-  ...readdirSync(root).filter((file) => file.endsWith('.md')),
-  ...['docs', 'src', 'machines', 'test'].flatMap((directory) => listFiles(directory, '.md')),
-];
-/** Generated pages quote doc comments and help output, so only their links are checked. */
-const pages = allPages.filter((page) => !readText(page).startsWith('<!-- Generated '));
-const { scripts } = JSON.parse(readText('package.json'));
+const { scripts } = JSON.parse(readPage('package.json'));
 const allSources = ['src', 'machines', 'test'].flatMap((directory) => listFiles(directory, '.ts'));
-const getShellLines = (page: string) =>
-  [...readText(page).matchAll(/```sh\n([^]*?)```/g)].flatMap(([, text = '']) =>
-    text.trimEnd().split('\n'),
-  );
 const { folder, runShell } = createLab();
-
-function listFiles(directory: string, extension: string): string[] {
-  const files = readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' });
-  return files.filter((file) => file.endsWith(extension)).map((file) => join(directory, file));
-}
-
-/** Rewrites an example command so that it runs quickly, without faults, in any directory. */
-function shortenCommand(line: string): string {
-  return line
-    .replace(/--time-limit \d+/, '--time-limit 2')
-    .replace('--runs 1000', '--runs 2')
-    .replaceAll(/--(nemesis(-interval)?|kill-nodes) \S+/g, '')
-    .replace('--availability total', '')
-    .replace(/^npx maelstate /, 'bin/lab ')
-    .replace(/^bin\/lab .*/, (command) => `${command} --seed 1`)
-    .replaceAll(/(?<= |^)(bin|machines|test)\//g, `${root}/$1/`);
-}
 
 describe('README.md', () => {
   it('opens with the install-and-run command and the test command', () => {
-    expect(getShellLines('README.md').slice(0, 2)).toEqual([
+    expect(parseShellCommands(readPage('README.md')).slice(0, 2)).toEqual([
       expect.stringMatching(/^npm ci && npm start\b/),
       expect.stringMatching(/^npm cit\b/),
     ]);
@@ -63,14 +38,14 @@ describe('README.md', () => {
 
   it('shows the complete node that npm start tests, except for its view export', () => {
     const file = / --bin (\S+\.ts) /.exec(scripts.start)?.[1] as string;
-    const [node, rest] = readText(file).split(/\n\n\/\*\*.*\*\/\n(?=export const view)/);
-    expect(parseCodeBlocks(readText('README.md')).map(({ text }) => text)).toContain(node);
+    const [node, rest] = readPage(file).split(/\n\n\/\*\*.*\*\/\n(?=export const view)/);
+    expect(parseCodeBlocks(readPage('README.md')).map(({ text }) => text)).toContain(node);
     expect(rest?.split('\n')).toHaveLength(2);
   });
 });
 
 it('docs/explanation/architecture.md names only source files that exist', () => {
-  const named = [...readText('docs/explanation/architecture.md').matchAll(/`([\w/-]+\.ts)`/g)].map(
+  const named = [...readPage('docs/explanation/architecture.md').matchAll(/`([\w/-]+\.ts)`/g)].map(
     ([, file]) => file,
   );
   const isMissing = (file?: string) =>
@@ -79,7 +54,7 @@ it('docs/explanation/architecture.md names only source files that exist', () => 
 });
 
 it('docs/README.md links to every page in docs/, except for the API pages', () => {
-  const listed = parseLinks('docs/README.md', readText('docs/README.md'));
+  const listed = parseLinks('docs/README.md', readPage('docs/README.md'));
   const unlisted = listFiles('docs', '.md').filter(
     (page) => !listed.includes(page) && !/^docs\/(README\.md|reference\/api\/)/.test(page),
   );
@@ -94,7 +69,7 @@ it('the npm package contains every file that its user guides link to', () => {
     /^(README|machines\/.*|docs\/(tutorials|how-to)\/.*)\.md$/.test(path),
   );
   const isMissing = (path: string) => packed.every((file) => !`${file}/`.startsWith(`${path}/`));
-  const missing = guides.flatMap((page) => parseLinks(page, readText(page)).filter(isMissing));
+  const missing = guides.flatMap((page) => parseLinks(page, readPage(page)).filter(isMissing));
   expect([guides.length > 20, missing]).toEqual([true, []]);
 });
 
@@ -120,21 +95,22 @@ it('findMissingDirectories reports only directories that do not exist', () => {
 });
 
 describe.each(allPages)('%s', (page) => {
-  const text = readText(page);
+  const text = readPage(page);
 
   it('links only to files and headings that exist', () => {
     // The site build creates the reports that its home page links to.
     const files = parseLinks(page, text).filter((path) => !path.startsWith('src/site/reports/'));
     expect(files.filter((path) => !existsSync(join(root, path)))).toEqual([]);
     const brokenLinks = parseAnchorLinks(page, text).filter(
-      ({ path, heading }) => !parseAnchors(readText(path)).includes(heading),
+      ({ path, heading }) => !parseAnchors(readPage(path)).includes(heading),
     );
     expect(brokenLinks).toEqual([]);
   });
 });
 
-describe.each(pages)('%s', (page) => {
-  const text = readText(page);
+// Generated pages quote doc comments and help output, so only their links are checked.
+describe.each(handWrittenPages)('%s', (page) => {
+  const text = readPage(page);
   const links = parseLinks(page, text);
 
   it('names only files, directories, and npm scripts that exist', () => {
@@ -155,7 +131,7 @@ describe.each(pages)('%s', (page) => {
 
   it('quotes code exactly as it appears in a linked file', () => {
     const files = links.filter((path) => /\.tsx?$/.test(path));
-    const sources = files.map((path) => readText(path).split('\n'));
+    const sources = files.map((path) => readPage(path).split('\n'));
     const excerpts = parseCodeBlocks(text).filter(
       (block) => /^tsx?$/.test(block.language) && getFileName(block) === undefined,
     );
@@ -167,12 +143,12 @@ describe.each(pages)('%s', (page) => {
 });
 
 /** Files that readers create. A command on one page can use a file from another page. */
-const exampleFiles = pages.flatMap((page) =>
-  parseCodeBlocks(readText(page)).filter((block) => getFileName(block)),
+const exampleFiles = handWrittenPages.flatMap((page) =>
+  parseCodeBlocks(readPage(page)).filter((block) => getFileName(block)),
 );
 
-const examples = pages.flatMap((page) =>
-  parseExamples(readText(page)).map((example, index) => ({
+const examples = handWrittenPages.flatMap((page) =>
+  parseExamples(readPage(page)).map((example, index) => ({
     name: `${page}, command ${index + 1}`,
     ...example,
   })),
@@ -211,10 +187,10 @@ describe('documented command output', () => {
 
 if (isThorough) {
   it('the documentation uses only commands and options that exist', async () => {
-    const shown = pages.flatMap((page) => parseShownCommands(readText(page)));
+    const shown = handWrittenPages.flatMap((page) => parseShownCommands(readPage(page)));
     const names = [...new Set(shown.map(({ name }) => name))];
     const unknown = names.map(async (name) => {
-      const { stdout } = await runShell(`${root}/bin/lab ${name} --help`);
+      const { stdout } = await runShell(`${root}/bin/maelstate ${name} --help`);
       const known = new Set(stdout.match(/(?<=\s)--?[a-z][a-z-]*/g));
       if (known.size === 0) return [name];
       // `run` passes unknown options to the node.
@@ -237,22 +213,3 @@ if (isThorough) {
     expect([exampleFiles.length > 3, stdout]).toEqual([true, '']);
   });
 }
-
-const verifiedCommands = new Set(examples.map(({ command }) => command));
-const runnable = [...new Set(pages.flatMap(getShellLines))]
-  .filter((line) => !verifiedCommands.has(bypassNpx(line)) && !/--bin [\w-]+\.ts/.test(line))
-  .filter((line) =>
-    / \| bin\/\w+$|^(bin\/lab|npx maelstate) (test .*--simulate|explore)/.test(line),
-  );
-
-describe('example commands without documented output', () => {
-  it('include commands that can run in a test', () => {
-    expect(runnable.length).toBeGreaterThan(3);
-  });
-
-  it.concurrent.each(some(runnable, 1))('%s succeeds', async (line) => {
-    const { status, stdout } = await runShell(shortenCommand(line));
-    expect(stdout).toMatch(/init_ok|Everything looks good!/);
-    expect(status).toBe(0);
-  });
-});

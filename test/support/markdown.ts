@@ -1,8 +1,35 @@
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { copyNodesWithEngines } from './mutation.ts';
 
 const root = join(import.meta.dirname, '../..');
+
+/** Reads a file, given its path in the repository. */
+export const readPage = (path: string) => readFileSync(join(root, path), 'utf8');
+
+/** Returns the repository paths of the files under a directory that have the extension. */
+export function listFiles(directory: string, extension: string): string[] {
+  const files = readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' });
+  return files.filter((file) => file.endsWith(extension)).map((file) => join(directory, file));
+}
+
+/** The paths of all Markdown files in the repository. */
+export const allPages = [
+  ...readdirSync(root).filter((file) => file.endsWith('.md')),
+  ...['docs', 'src', 'machines', 'test'].flatMap((directory) => listFiles(directory, '.md')),
+];
+
+export const handWrittenPages = allPages.filter(
+  (page) => !readPage(page).startsWith('<!-- Generated '),
+);
+
+/** Returns the lines of a page's `sh` blocks, without comments and indentation. */
+export function parseShellCommands(text: string): string[] {
+  return [...text.matchAll(/```sh\n([^]*?)```/g)]
+    .flatMap(([, block = '']) => block.split('\n'))
+    .map((line) => line.replace(/(^| )#.*/, '').trim())
+    .filter(Boolean);
+}
 
 /** A fenced code block in a Markdown page. */
 export interface Block {
@@ -151,9 +178,7 @@ export interface ShownCommand {
 
 /** Returns all `maelstate` commands in a page, even if they cannot run in a test. */
 export function parseShownCommands(text: string): ShownCommand[] {
-  const commands = text.matchAll(
-    /(?:bin\/lab|npx maelstate|(?<=^|`)maelstate) ([a-z]+)\b([^`\n|&]*)/gm,
-  );
+  const commands = text.matchAll(/(?:npx maelstate|(?<=^|`)maelstate) ([a-z]+)\b([^`\n|&]*)/gm);
   return [...commands].map(([, name = '', rest = '']) => ({
     name,
     flags: (rest.split(/ -- |#/)[0] as string).match(/(?<= )--?[a-z][a-z-]*/g) ?? [],
