@@ -20,7 +20,7 @@ export interface DiagramMessage {
    * The values in the message that the destination didn't have yet, as indexes into the report's
    * value list.
    */
-  news?: number[];
+  newValues?: number[];
 }
 
 interface MessageType {
