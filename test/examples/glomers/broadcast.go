@@ -36,7 +36,7 @@ func (n *Node) store(value any) {
 
 // replicate sends a value to a node, and retries until the node acknowledges it.
 func (n *Node) replicate(node string, value any) {
-	for n.ask(node, Body{"type": "replicate", "value": value}) == nil {
+	for n.rpc(node, Body{"type": "replicate", "value": value}) == nil {
 		log.Printf("%s timed out, retrying", node)
 	}
 }

@@ -10,7 +10,7 @@ async def handle(message):
         reply(message, {"type": "broadcast_ok"})
         for node in node_ids:
             if node != node_id:
-                begin(replicate(node, body["message"]))
+                spawn(replicate(node, body["message"]))
     elif body["type"] == "replicate":
         values.add(body["value"])
         reply(message, {"type": "replicate_ok"})
@@ -22,5 +22,5 @@ async def handle(message):
 
 async def replicate(node, value):
     """Sends a value to a node, and retries until the node acknowledges it."""
-    while not await ask(node, {"type": "replicate", "value": value}):
+    while not await rpc(node, {"type": "replicate", "value": value}):
         log(f"{node} timed out, retrying")

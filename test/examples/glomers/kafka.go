@@ -29,7 +29,7 @@ func (n *Node) handle(message Message) {
 		for name, value := range body {
 			request[name] = value
 		}
-		for name, value := range n.ask(node, request) {
+		for name, value := range n.rpc(node, request) {
 			if part, isMap := value.(map[string]any); isMap {
 				for key, result := range part {
 					merged[name].(map[string]any)[key] = result

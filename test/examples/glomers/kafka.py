@@ -18,7 +18,7 @@ async def handle(message):
     if body["type"] in ("poll", "list_committed_offsets"):
         merged["msgs" if body["type"] == "poll" else "offsets"] = {}
     for node in {owner(key) for key in keys}:
-        part = serve(body) if node == node_id else await ask(node, body)
+        part = serve(body) if node == node_id else await rpc(node, body)
         for name in ("offset", "msgs", "offsets"):
             if isinstance(part.get(name), dict):
                 merged[name].update(part[name])

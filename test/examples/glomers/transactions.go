@@ -34,6 +34,6 @@ func (n *Node) apply(txn []any) []any {
 }
 
 func (n *Node) replicate(node string, txn []any) {
-	for n.ask(node, Body{"type": "replicate", "txn": txn}) == nil {
+	for n.rpc(node, Body{"type": "replicate", "txn": txn}) == nil {
 	}
 }

@@ -11,7 +11,7 @@ async def handle(message):
         writes = [operation for operation in results if operation[0] == "w"]
         for node in node_ids:
             if node != node_id and writes:
-                begin(replicate(node, writes))
+                spawn(replicate(node, writes))
     elif body["type"] == "replicate":
         for operation in body["writes"]:
             apply(*operation)
@@ -25,5 +25,5 @@ def apply(kind, key, value):
 
 
 async def replicate(node, writes):
-    while not await ask(node, {"type": "replicate", "writes": writes}):
+    while not await rpc(node, {"type": "replicate", "writes": writes}):
         pass
