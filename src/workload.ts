@@ -1,4 +1,4 @@
-// The `maelstate/workload` entry point, for custom workloads: `lab test -w ./my-workload.ts`.
+// The `maelstate/workload` entry point, for custom workloads: `maelstate test -w ./my-workload.ts`.
 import type { Checker, CheckResult } from './harness/checkers/checker.ts';
 
 export { Type } from 'typebox';

@@ -38,7 +38,7 @@ interface ClusterViewProps {
 }
 
 /**
- * Draws the nodes in a ring, like the `lab play` page. After the run ends, shows the nodes' last
+ * Draws the nodes in a ring, like the `maelstate play` page. After the run ends, shows the nodes' last
  * states.
  */
 export function ClusterView({

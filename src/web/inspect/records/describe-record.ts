@@ -9,7 +9,7 @@ import type { Recording } from '../recording/recording.ts';
 import type { Position } from '../recording/tracks.ts';
 import { formatEventType } from './event-labels.ts';
 
-/** Describes a record in one sentence, with the same wording as the `lab play` page. */
+/** Describes a record in one sentence, with the same wording as the `maelstate play` page. */
 export function describeRecord(recording: Recording, position: Position): string {
   const record = recording.at(position);
   switch (record?.type) {
