@@ -1,0 +1,56 @@
+/** Codes of network errors, and SQLSTATEs of a server that is restarting, overloaded, or failing over. */
+const TRANSIENT_CODE = /^(E(?!RR_|NOENT|ACCES)[A-Z_]+|(08|40|53|57)...|25006|55P03)$/;
+const TRANSIENT_MESSAGE = /timed out|timeout|connection terminated/i;
+/** PgBouncer reports these problems with the SQLSTATE of a connection error. */
+const PERMANENT_MESSAGE = /authentication failed|no such (user|database)|SSL required/i;
+
+/** SQLSTATEs that a connection pooler can report, even with the severity ERROR, after the server has committed. */
+const AMBIGUOUS_CODE = /^(08|57|58|XX)/;
+
+/** SQLSTATE classes that describe the server, the session, or the schema. A trigger can raise any other class. */
+const SERVER_CODE = /^(08|0A|25|28|3D|3F|40|42|53|55|57|58|F0|XX)/;
+
+export const LOCK_TIMEOUT = '55P03';
+export const STATEMENT_TIMEOUT = '57014';
+export const READ_ONLY = '25006';
+export const NO_PRIVILEGE = '42501';
+
+/** A failed connection attempt or query. It omits the driver's error object, which can hold credentials. */
+export class DatabaseError extends Error {
+  /** The SQLSTATE, the code of a network error, or an empty string. */
+  readonly code: string;
+  /** Whether a retry can succeed without a configuration change. */
+  readonly isTransient: boolean;
+  /** Whether the server may have committed the statement. */
+  readonly mayHaveCommitted: boolean;
+  /** Whether an index, constraint, trigger, or policy rejected a row. */
+  readonly isRowRejected: boolean;
+
+  constructor(error: unknown, wasSent = false) {
+    const { code = '', message, severity } = error as Record<string, string | undefined>;
+    const text = message || code; // An AggregateError has no message.
+    const isRowRejected =
+      severity === 'ERROR' && (!SERVER_CODE.test(code) || text.includes('row-level security'));
+    super(`PostgreSQL: ${text}${isRowRejected ? '' : getAdvice(code, text)}`);
+    this.code = code;
+    this.isTransient =
+      (TRANSIENT_CODE.test(code) || TRANSIENT_MESSAGE.test(text)) && !PERMANENT_MESSAGE.test(text);
+    this.mayHaveCommitted = wasSent && (severity !== 'ERROR' || AMBIGUOUS_CODE.test(code));
+    this.isRowRejected = isRowRejected;
+  }
+}
+
+function getAdvice(code: string, message: string): string {
+  if (code === NO_PRIVILEGE) {
+    return '. The role needs CREATE on the database or the schema for the first start. After that, it needs USAGE on the schema and SELECT, INSERT, UPDATE, and DELETE on its tables.';
+  }
+  if (code === '3D000') return '. Create the database, or correct its name in the URL.';
+  if (code === '42P07') return '. Choose a schema that only maelstate uses.';
+  if (code === READ_ONLY || message.includes('during recovery'))
+    return '. The database is read-only. Connect to the primary server, not to a replica.';
+  if (code === LOCK_TIMEOUT)
+    return '. Another session holds a lock. To add an index, use CREATE INDEX CONCURRENTLY.';
+  if (/SSL|certificate/.test(message)) return '. Check sslmode and sslrootcert in the URL.';
+  if (/password|authentication/.test(message)) return '. Check the user and password in the URL.';
+  return '';
+}

@@ -1,0 +1,144 @@
+import { DatabaseError, LOCK_TIMEOUT } from './database-error.ts';
+import { Lane, TaskQueue, withTimeout } from './lane.ts';
+import { createPool, type PostgresConnection, type PostgresPool } from './pool.ts';
+import { buildStatement, fillPlaceholders, type SqlValue } from './statement.ts';
+
+/** Default time limit for a statement. The server enforces it. */
+export const TIMEOUT_MS = 2000;
+
+/** Time limit for statements whose duration depends on the size of a table. */
+export const BULK_TIMEOUT_MS = 600_000;
+
+/** How much longer than the server this process waits, so that the server gives up first. */
+const NETWORK_MARGIN_MS = 1500;
+
+/** How often the reserved connections of an application's pool are checked. */
+const RESERVATION_CHECK_MS = 50;
+
+export type Query = <Row>(text: string, values?: SqlValue[], timeoutMs?: number) => Promise<Row[]>;
+
+/** The services that use an application's pool share one set of reserved connections. */
+const sharedDatabases = new WeakMap<PostgresPool, Database>();
+
+/**
+ * Runs statements on three connections, and on a fourth during a backup or a restore. It keeps no
+ * session state, so it works with PgBouncer.
+ */
+export class Database {
+  /** For the lease and for messages between processes. */
+  readonly control: Query;
+  /** For commits. */
+  readonly write: Query;
+  /** For lookups by index. They share the connection of `write`, and at most one of them precedes a commit. */
+  readonly read: Query;
+  /** For statements that may read a whole table. */
+  readonly scan: Query;
+  readonly #pool: PostgresPool;
+  readonly #ownsPool: boolean;
+  /** The lanes that can be reserved, in order of importance. */
+  readonly #lanes: Lane[];
+  readonly #transactions: Lane;
+  readonly #timer: NodeJS.Timeout | undefined;
+  #userCount = 0;
+
+  private constructor(pool: PostgresPool, ownsPool: boolean) {
+    this.#pool = pool;
+    this.#ownsPool = ownsPool;
+    this.#lanes = [];
+    this.control = this.#addLane();
+    this.write = this.#addLane();
+    this.scan = this.#addLane();
+    const reads = new TaskQueue();
+    this.read = (...args) => reads.run(() => this.write(...args), TIMEOUT_MS + NETWORK_MARGIN_MS);
+    this.#transactions = new Lane(pool, false);
+    pool.on('error', ignoreError);
+    if (ownsPool) return;
+    this.#checkReservations();
+    this.#timer = setInterval(() => this.#checkReservations(), RESERVATION_CHECK_MS).unref();
+  }
+
+  /** @throws UsageError if `target` is neither a URL nor a pool, or if `pg` is not installed */
+  static async open(target: string | PostgresPool, optionName: string): Promise<Database> {
+    const isPool = typeof target === 'object' && target !== null && 'totalCount' in target;
+    const pool = isPool ? target : await createPool(target, optionName);
+    const database = sharedDatabases.get(pool) ?? new Database(pool, !isPool);
+    sharedDatabases.set(pool, database);
+    database.#userCount++;
+    return database;
+  }
+
+  /** Runs `work` in a transaction. The server rolls it back if this process stalls for 30 seconds. */
+  transaction<T>(
+    work: (query: Query) => Promise<T>,
+    mode: 'READ COMMITTED' | 'REPEATABLE READ' = 'READ COMMITTED',
+  ): Promise<T> {
+    return this.#transactions.run(async (connection, discard) => {
+      const query: Query = (text, values = [], timeoutMs = 15 * TIMEOUT_MS) =>
+        send(
+          connection,
+          `SET LOCAL statement_timeout = ${timeoutMs}; ${fillPlaceholders(text, values)}`,
+          timeoutMs,
+        );
+      try {
+        const begin = `BEGIN ISOLATION LEVEL ${mode}; SET LOCAL idle_in_transaction_session_timeout = '30s'`;
+        await send(connection, begin, TIMEOUT_MS);
+        const result = await work(query);
+        await query('COMMIT');
+        return result;
+      } catch (error) {
+        discard();
+        throw error;
+      }
+    }, TIMEOUT_MS);
+  }
+
+  /** Closes the connections. A pool that the application passed in stays open. */
+  async close(): Promise<void> {
+    if (--this.#userCount > 0) return;
+    sharedDatabases.delete(this.#pool);
+    clearInterval(this.#timer);
+    for (const lane of this.#lanes) lane.unreserve();
+    if (this.#ownsPool) await this.#pool.end();
+    else this.#pool.off('error', ignoreError);
+  }
+
+  #addLane(): Query {
+    const lane = new Lane(this.#pool, !this.#ownsPool);
+    this.#lanes.push(lane);
+    return async (text, values = [], timeoutMs = TIMEOUT_MS) => {
+      const statement = buildStatement(text, values, timeoutMs);
+      return lane.run(
+        (connection, discard) =>
+          send<never>(connection, statement, timeoutMs).catch((error: DatabaseError) => {
+            // The connection may be broken, or lead to a server that is no longer the primary.
+            if (error.code !== LOCK_TIMEOUT && !error.isRowRejected) discard();
+            throw error;
+          }),
+        timeoutMs + NETWORK_MARGIN_MS,
+      );
+    };
+  }
+
+  /** Gives up a reservation if the pool is so small that the application would never get a connection. */
+  #checkReservations(): void {
+    const { totalCount, waitingCount = 0, ending } = this.#pool;
+    const reserved = this.#lanes.filter((lane) => lane.isReserved);
+    const heldCount = reserved.filter((lane) => lane.hasConnection).length;
+    if (ending || (waitingCount > 0 && heldCount > 0 && totalCount <= heldCount))
+      reserved.at(-1)?.unreserve();
+    else for (const lane of reserved) lane.reserve();
+  }
+}
+
+/** Returns the rows of the last statement in `text`. */
+async function send<Row>(connection: PostgresConnection, text: string, timeoutMs: number) {
+  try {
+    const results = await withTimeout(connection.query(text), timeoutMs + NETWORK_MARGIN_MS);
+    return [results].flat().at(-1)?.rows as Row[];
+  } catch (error) {
+    throw new DatabaseError(error, true);
+  }
+}
+
+/** A broken connection also fails its current query, and the pool replaces the connection. */
+function ignoreError(): void {}

@@ -1,0 +1,133 @@
+import { DatabaseError } from './database-error.ts';
+import { CONNECT_TIMEOUT_MS, type PostgresConnection, type PostgresPool } from './pool.ts';
+
+/** Delay before the next connection attempt. It doubles after each failure. */
+const MIN_BACKOFF_MS = 50;
+const MAX_BACKOFF_MS = 1000;
+
+/** Runs tasks one at a time, in order. */
+export class TaskQueue {
+  readonly #waiting = new Set<() => void>();
+  #isBusy = false;
+
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  /** @throws DatabaseError if the task cannot start within `waitMs` */
+  async run<T>(task: () => Promise<T>, waitMs: number): Promise<T> {
+    if (this.#isBusy) {
+      await new Promise<void>((resolve, reject) => {
+        const start = () => (clearTimeout(timer), resolve());
+        const timer = setTimeout(() => {
+          this.#waiting.delete(start);
+          reject(new DatabaseError({ message: `timed out behind other statements` }));
+        }, waitMs);
+        this.#waiting.add(start);
+      });
+    }
+    this.#isBusy = true;
+    try {
+      return await task();
+    } finally {
+      const [next] = this.#waiting;
+      this.#isBusy = next !== undefined && this.#waiting.delete(next);
+      next?.();
+    }
+  }
+}
+
+/** Runs one kind of statement on one connection at a time, so that it never waits for another kind. */
+export class Lane {
+  readonly #pool: PostgresPool;
+  readonly #queue = new TaskQueue();
+  /** Whether the lane keeps its connection between statements, instead of returning it to the pool. */
+  #isReserved: boolean;
+  #connection: PostgresConnection | undefined;
+  /** A request that outlived its timeout keeps its place in the pool's queue. */
+  #connecting: Promise<void> | undefined;
+  #backoff: { error: DatabaseError; delayMs: number; until: number } | undefined;
+
+  constructor(pool: PostgresPool, isReserved: boolean) {
+    this.#pool = pool;
+    this.#isReserved = isReserved;
+  }
+
+  get isReserved(): boolean {
+    return this.#isReserved;
+  }
+
+  get hasConnection(): boolean {
+    return this.#connection !== undefined;
+  }
+
+  /** Gets the reserved connection in advance, or replaces it if it has broken. */
+  reserve(): void {
+    if (!this.#isReserved || this.#connection || this.#queue.isBusy) return;
+    this.run(async () => {}, 0).catch(() => {}); // The next statement reports the error.
+  }
+
+  /** Returns the connection to the pool as soon as it is idle. Later statements borrow one. */
+  unreserve(): void {
+    this.#isReserved = false;
+    if (!this.#queue.isBusy) this.#release();
+  }
+
+  /** Runs `work`, which must discard the connection if it may be broken or in a transaction. */
+  run<T>(
+    work: (connection: PostgresConnection, discard: () => void) => Promise<T>,
+    waitMs: number,
+  ): Promise<T> {
+    return this.#queue.run(async () => {
+      try {
+        return await work(this.#connection ?? (await this.#connect()), this.#discard);
+      } finally {
+        if (!this.#isReserved) this.#release();
+      }
+    }, waitMs);
+  }
+
+  async #connect(): Promise<PostgresConnection> {
+    const backoff = this.#backoff;
+    if (backoff && performance.now() < backoff.until) throw backoff.error;
+    try {
+      this.#connecting ??= this.#pool
+        .connect()
+        .then((connection) => {
+          connection.on('error', this.#discard);
+          this.#connection = connection;
+          if (!this.#isReserved && !this.#queue.isBusy) this.#release();
+        })
+        .finally(() => (this.#connecting = undefined));
+      await withTimeout(this.#connecting, CONNECT_TIMEOUT_MS);
+      if (!this.#connection) throw new Error('connection terminated');
+      this.#backoff = undefined;
+      return this.#connection;
+    } catch (cause) {
+      const error = new DatabaseError(cause);
+      const delayMs = backoff ? Math.min(2 * backoff.delayMs, MAX_BACKOFF_MS) : MIN_BACKOFF_MS;
+      const until = performance.now() + delayMs * (0.5 + Math.random() / 2);
+      this.#backoff = { error, delayMs, until };
+      throw error;
+    }
+  }
+
+  readonly #discard = () => this.#release(true);
+
+  #release(destroy = false): void {
+    const connection = this.#connection;
+    this.#connection = undefined;
+    connection?.off('error', this.#discard);
+    if (destroy) connection?.on('error', () => {}); // A broken connection can report further errors.
+    connection?.release(destroy);
+  }
+}
+
+export function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<T> {
+  return new Promise((resolve, reject) => {
+    // After a blocked event loop, `setImmediate` lets a response that has already arrived win.
+    const expire = () => setImmediate(() => reject(new Error(`timed out after ${timeoutMs} ms`)));
+    const timer = setTimeout(expire, timeoutMs);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
