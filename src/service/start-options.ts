@@ -1,6 +1,6 @@
 import type { HttpServerOptions } from '../transport/http/listen.ts';
 import type { EndpointId } from '../node/wire/message.ts';
-import type { PostgresPool } from './postgres/pool.ts';
+import type { PostgresPool } from './postgres/connection/pool.ts';
 
 /** Options that identify a service node and specify how it connects to clients and peers. */
 export interface ServiceStartOptions extends HttpServerOptions {
@@ -18,6 +18,17 @@ export interface ServiceStartOptions extends HttpServerOptions {
   postgres?: string | PostgresPool | undefined;
   /** The PostgreSQL schema that holds the tables. Defaults to `maelstate`. */
   postgresSchema?: string | undefined;
+  /** With PostgreSQL, how long after the owner crashes a standby takes over, in milliseconds. Defaults to 3,000. */
+  leaseTimeout?: number | undefined;
+  /**
+   * With a PostgreSQL URL, how long the owner keeps its lease while its event loop is blocked, in
+   * milliseconds. Defaults to 30,000.
+   */
+  stallTimeout?: number | undefined;
+  /** With PostgreSQL, the memory for actors that no request is using, in MB. Defaults to 32. */
+  cacheSize?: number | undefined;
+  /** With PostgreSQL, the retention period for idempotency keys, in hours. Defaults to 24. */
+  keyRetention?: number | undefined;
 }
 
 /** Start options with defaults applied. */

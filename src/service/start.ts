@@ -6,6 +6,7 @@ import { UsageError } from '../node/wire/usage-error.ts';
 import type { EndpointId } from '../node/wire/message.ts';
 import { restoreBackup, type RestoreSource } from './backup.ts';
 import { checkNoDataInSubdirectory } from './data-directories.ts';
+import { POSTGRES_OPTION_NAMES } from './postgres/options.ts';
 import { startPostgresService } from './postgres/start-postgres.ts';
 import type { RunningService } from './run-service.ts';
 import { startService } from './start-node.ts';
@@ -37,6 +38,8 @@ export async function start(
   if (postgres !== undefined) {
     return startPostgresService(definition, program, { ...options, postgres }, formatOption);
   }
+  const unused = POSTGRES_OPTION_NAMES.find((name) => options[name] !== undefined);
+  if (unused) throw new UsageError(`${formatOption(unused)} requires ${formatOption('postgres')}`);
   if (restore !== undefined) {
     if (!dataDir) {
       const text = `${formatOption('restore')} requires ${formatOption('dataDir')}, the directory to restore the data into`;

@@ -8,17 +8,18 @@ import { describeHistory } from './history/describe-history.ts';
 import type { HistoryLimits } from './history/history-shard.ts';
 import type { HistoryRecord } from './history/history-store.ts';
 import { historyToTest } from './history/to-test.ts';
-import type { HostedActorsState, PersistedChange } from './host/host-environment.ts';
+import type { ActorSource, HostedActorsState, PersistedChange } from './host/host-environment.ts';
 import type { MachineModule } from './machine-module.ts';
 import type { OutboxDispatcher } from './messaging/outbox-dispatcher.ts';
 import { listTrafficCounts } from './messaging/traffic.ts';
 import { listUndeliveredOfSender, resendOrDrop } from './messaging/undelivered.ts';
 import { needsEagerMigration } from './migration/migrate.ts';
 import { isCurrentMachineVersion, serializeMachineVersion } from './migration/versions.ts';
+import { type ActorConditions, toActorConditions } from './queries/actor-conditions.ts';
 import { toActorDetails } from './queries/actor-view.ts';
 import { ChangeFeed } from './queries/change-feed.ts';
-import { countActors } from './queries/count-actors.ts';
-import { listActors, listAfter } from './queries/list-actors.ts';
+import { type ActorGroup, countActors } from './queries/count-actors.ts';
+import { DEFAULT_LIST_LIMIT, listActors, type ListedActors } from './queries/list-actors.ts';
 import { deserializeActorState, type PersistedActor } from './system/persisted-actor.ts';
 import { withDisplayLimit } from './values/display.ts';
 
@@ -39,6 +40,15 @@ export interface ActorStore {
   latest(): Promise<HostedActorsState>;
   /** Commits a command of the actor store. */
   commit(type: 'keep' | 'forget', fields?: object): Promise<unknown>;
+  /** Present if the state has only the actors that are held. */
+  readonly source?: ActorSource;
+  /**
+   * Returns the actors after an ID, in order. It may omit those that fail the conditions.
+   *
+   * @param pageSize how many actors the caller probably needs
+   */
+  list(after: string | undefined, conditions: ActorConditions, pageSize: number): ListedActors;
+  count(): Promise<Iterable<ActorGroup>>;
   /** Returns an actor's latest history records, oldest first. */
   readHistory(id: string, limit: number): Promise<HistoryRecord[]>;
 }
@@ -66,7 +76,7 @@ export class ActorReader {
   readonly #owner: OwnerAccess;
   readonly #log: Log;
   readonly #changeFeed: ChangeFeed;
-  /** The `resend` and `drop` requests in progress. */
+  /** The `list`, `resend`, and `drop` requests in progress. */
   readonly #slowRequests = new Map<string, Promise<object>>();
 
   constructor(settings: ReaderSettings, store: ActorStore, owner: OwnerAccess, log: Log) {
@@ -87,22 +97,30 @@ export class ActorReader {
     this.#changeFeed.stop();
   }
 
-  async handle(source: string, request: ActorRequestBody): Promise<object> {
+  handle(source: string, request: ActorRequestBody): Promise<object> {
+    const serve = () => this.#serve(source, request);
+    return this.#store.source?.hold(listReadActors(request), serve) ?? serve();
+  }
+
+  async #serve(source: string, request: ActorRequestBody): Promise<object> {
     const { machine } = this.#settings;
     const store = this.#store;
     switch (request.type) {
       case 'list':
-        return listActors(
-          machine,
-          listAfter((await store.latest()).actors, request.after),
-          request,
-          store.now(),
+        return this.#runOnce(
+          [source, { ...request, repeated_after_ms: 0, first_incomplete: 0 }],
+          async () => {
+            const { after, limit = DEFAULT_LIST_LIMIT } = request;
+            await store.latest();
+            const actors = store.list(after, toActorConditions(machine, request), limit + 1);
+            return listActors(machine, actors, request, store.now());
+          },
         );
       case 'count': {
         const state = await store.latest();
         const { activeStates: _, ...counts } = await countActors(
           machine,
-          state.actors.entries(),
+          await store.count(),
           store.now(),
         );
         const traffic = listTrafficCounts(state);
@@ -205,4 +223,11 @@ export class ActorReader {
     if (dueAt > now) return false;
     return deserializeActorState(machine, text).timers.some(({ at }) => at <= now);
   }
+}
+
+/** Returns the IDs of the actors that a request reads from the state. */
+function listReadActors(request: ActorRequestBody): string[] {
+  if (request.type === 'latest') return request.since.map(([id]) => id);
+  const { type } = request;
+  return type === 'get' || type === 'history' || type === 'watch' ? [request.id] : [];
 }

@@ -34,7 +34,7 @@ export interface ActorBackend {
   /** The node's data directory, if it has one. */
   folder?: string | undefined;
   /** Why requests fail at the moment, if a prompt retry would not help. */
-  readonly problem?: string | undefined;
+  getProblem?(): string | undefined;
   /** Returns a monotonic time in milliseconds. */
   now(): number;
   /** Returns whether a request comes from the request handler of another node. */
@@ -180,7 +180,7 @@ export class ActorRequestHandler {
           throw error;
         // Prefer the timeout error: this attempt was rejected, but an earlier one may have been
         // applied.
-        if (this.#hasStopped || backend.problem !== undefined || backend.now() > deadline)
+        if (this.#hasStopped || backend.getProblem?.() !== undefined || backend.now() > deadline)
           throw timeoutError ?? error;
       }
     }
@@ -188,7 +188,7 @@ export class ActorRequestHandler {
 
   #forward(source: string, request: ActorRequestBody): Promise<Body> {
     const backend = this.#backend;
-    if (!this.#remoteOwner) throw createNotOwnerError(backend.problem);
+    if (!this.#remoteOwner) throw createNotOwnerError(backend.getProblem?.());
     const { node, token } = this.#remoteOwner;
     if (!isOwnerRequest(request)) {
       return backend.forward(node, request as Body, REQUEST_TIMEOUT_MS, source);

@@ -16,7 +16,7 @@ import type { OutboxUpdate } from './store/deliveries.ts';
 
 /** Settings that come from the machine module and the command line. */
 export interface ServiceSettings
-  extends ReaderSettings, Pick<HostEnvironment, 'endedKeptMs' | 'callMetrics'> {
+  extends ReaderSettings, Pick<HostEnvironment, 'retentionMs' | 'callMetrics'> {
   /** Locates the services that run other machines. */
   registry: ServiceRegistry;
   /** The services in other processes. */
@@ -44,6 +44,7 @@ export class OwnerSession {
     this.host = new ActorHost({
       ...settings,
       folder,
+      source: store.source,
       state: () => store.state as HostedActorsState,
       isFull: () => store.isFull,
       version: () => store.version,

@@ -1,8 +1,12 @@
 import { parseJson, stringifyExact } from '../../node/wire/exact-json.ts';
-import type { Database } from './database.ts';
+import { TIMEOUT_MS } from './connection/database.ts';
+import type { Tables } from './tables/schema.ts';
 
 /** The polling interval starts at 1 ms after a message and grows to this limit. */
 const MAX_POLL_INTERVAL_MS = 25;
+
+/** The polling interval while the database returns errors. */
+const FAILURE_INTERVAL_MS = 200;
 
 /** How often messages for processes that no longer exist are deleted. */
 const SWEEP_INTERVAL_MS = 30_000;
@@ -12,21 +16,23 @@ const SWEEP_INTERVAL_MS = 30_000;
  * It polls because LISTEN does not work through PgBouncer. Like a network, it can lose messages.
  */
 export class Mailbox<Message> {
-  readonly #database: Database;
+  readonly #tables: Tables;
   readonly #table: string;
-  readonly #processId: string;
   /** Serialized messages by recipient. */
   #outgoing = new Map<string, string[]>();
+  /** When a message last suggested that more would follow. */
+  #activeAt = -Infinity;
   #isStopped = false;
   #wake = () => {};
 
-  constructor(database: Database, schema: string, processId: string) {
-    this.#database = database;
-    this.#table = `${schema}.messages`;
-    this.#processId = processId;
+  constructor(tables: Tables) {
+    this.#tables = tables;
+    this.#table = `${tables.schema}.messages`;
   }
 
-  send(recipient: string, message: Message): void {
+  /** @param isRoutine whether the message is periodic, so that it is no reason to poll faster */
+  send(recipient: string, message: Message, isRoutine = false): void {
+    if (!isRoutine) this.#activeAt = performance.now();
     const messages = this.#outgoing.get(recipient) ?? [];
     messages.push(stringifyExact(message));
     this.#outgoing.set(recipient, messages);
@@ -39,23 +45,33 @@ export class Mailbox<Message> {
     this.#wake();
   }
 
-  /** @param receive returns whether more messages are likely to follow soon */
-  async run(receive: (message: Message) => boolean): Promise<void> {
-    let activeAt = -Infinity;
+  /**
+   * @param receive returns whether more messages are likely to follow soon
+   * @param onStatus gets the error after each exchange that fails repeatedly, and otherwise `undefined`
+   */
+  async run(
+    receive: (message: Message) => boolean,
+    onStatus: (problem: string | undefined) => void,
+  ): Promise<void> {
     let sweptAt = -Infinity;
-    while (!this.#isStopped || this.#outgoing.size > 0) {
-      if (this.#outgoing.size > 0) activeAt = performance.now();
-      // The lease loop reports database errors, and senders retry.
-      for (const message of await this.#exchange().catch(() => [])) {
-        if (receive(message)) activeAt = performance.now();
+    for (let failureCount = 0; !this.#isStopped || this.#outgoing.size > 0;) {
+      // The messages of a failed exchange are lost, and their senders retry.
+      const received = await this.#exchange().catch((error: Error) => error);
+      failureCount = received instanceof Error ? failureCount + 1 : 0;
+      onStatus(failureCount > 1 ? (received as Error).message : undefined);
+      for (const message of received instanceof Error ? [] : received) {
+        if (receive(message)) this.#activeAt = performance.now();
       }
       if (performance.now() - sweptAt > SWEEP_INTERVAL_MS) {
         sweptAt = performance.now();
         const sweep = `DELETE FROM ${this.#table} WHERE sent_at < now() - interval '30 s'`;
-        await this.#database.query(sweep).catch(() => {});
+        await this.#tables.database.control(sweep).catch(() => {});
       }
       if (this.#outgoing.size > 0 || this.#isStopped) continue;
-      const intervalMs = Math.min(1 + (performance.now() - activeAt) / 8, MAX_POLL_INTERVAL_MS);
+      const intervalMs =
+        failureCount > 1
+          ? FAILURE_INTERVAL_MS
+          : Math.min(1 + (performance.now() - this.#activeAt) / 8, MAX_POLL_INTERVAL_MS);
       let timer: NodeJS.Timeout | undefined;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -70,14 +86,15 @@ export class Mailbox<Message> {
     const outgoing = this.#outgoing;
     this.#outgoing = new Map();
     const bodies = Array.from(outgoing.values(), (messages) => `[${messages.join(',')}]`);
-    const rows = await this.#database.query<{ body: string }>(
+    const rows = await this.#tables.database.control<{ body: string }>(
       `WITH sent AS (
          INSERT INTO ${this.#table} (recipient, body) SELECT * FROM unnest($2::text[], $3::text[])
        ), received AS (
          DELETE FROM ${this.#table} WHERE recipient = $1 RETURNING body, sent_at
        )
        SELECT body FROM received WHERE sent_at > now() - interval '5 s' ORDER BY sent_at`,
-      [this.#processId, [...outgoing.keys()], bodies],
+      [this.#tables.processId, [...outgoing.keys()], bodies],
+      TIMEOUT_MS + bodies.reduce((length, body) => length + body.length, 0) / 1000,
     );
     return rows.flatMap(({ body }) => parseJson(body) as Message[]);
   }

@@ -1,11 +1,20 @@
 import { errorCodes } from '../../node/wire/error-codes.ts';
 import type { Body } from '../../node/wire/message.ts';
-import type { Database } from './database.ts';
 import { Mailbox } from './mailbox.ts';
-import { LEASE_MS } from './tables.ts';
+import type { Tables } from './tables/schema.ts';
 
 /** Further requests are rejected while this many are waiting for a response. */
 const MAX_PENDING = 10_000;
+
+/** How often a standby sends the owner a heartbeat, and how long the owner remembers one. */
+export const HEARTBEAT_MS = 500;
+const HEARTBEAT_TIMEOUT_MS = 3000;
+
+/** The source of the requests that a process sends in its own name. */
+export const PEER = 'peer';
+
+/** A request for the reason that the owner cannot commit. Earlier releases respond with an error. */
+export const HEALTH = 'postgres.health';
 
 type PeerMessage =
   | { type: 'request'; sender: string; id: number; source: string; body: Body }
@@ -22,14 +31,17 @@ export const errorBody = (reason: keyof typeof errorCodes, text: string): Body =
 export class Peers {
   readonly #mailbox: Mailbox<PeerMessage>;
   readonly #processId: string;
-  readonly #pending = new Map<number, { recipient: string; settle(response: Body): void }>();
+  readonly #pending = new Map<
+    number,
+    { recipient: string; isRoutine: boolean; settle(response: Body): void }
+  >();
   /** The time of each standby's latest heartbeat. */
   readonly #heartbeats = new Map<string, number>();
   #lastId = 0;
 
-  constructor(database: Database, schema: string, processId: string) {
-    this.#mailbox = new Mailbox(database, schema, processId);
-    this.#processId = processId;
+  constructor(tables: Tables) {
+    this.#mailbox = new Mailbox(tables);
+    this.#processId = tables.processId;
   }
 
   /** Returns the processes that recently sent a heartbeat to this one. */
@@ -38,8 +50,10 @@ export class Peers {
     return [...this.#heartbeats.keys()];
   }
 
-  sendHeartbeat(owner: string): void {
-    this.#mailbox.send(owner, { type: 'heartbeat', sender: this.#processId });
+  /** Resolves to the owner's response to a `HEALTH` request. */
+  sendHeartbeat(owner: string): Promise<Body> {
+    this.#mailbox.send(owner, { type: 'heartbeat', sender: this.#processId }, true);
+    return this.request(owner, PEER, { type: HEALTH }, HEARTBEAT_TIMEOUT_MS);
   }
 
   /** Resolves to the response, which can be an error. `source` identifies the original sender. */
@@ -50,7 +64,12 @@ export class Peers {
     }
     return new Promise((resolve) => {
       const id = ++this.#lastId;
-      this.#mailbox.send(recipient, { type: 'request', sender: this.#processId, id, source, body });
+      const isRoutine = body.type === HEALTH;
+      this.#mailbox.send(
+        recipient,
+        { type: 'request', sender: this.#processId, id, source, body },
+        isRoutine,
+      );
       const settle = (response: Body) => {
         clearTimeout(timer);
         this.#pending.delete(id);
@@ -58,7 +77,7 @@ export class Peers {
       };
       const text = `The owner ${recipient} did not respond within ${timeoutMs} ms`;
       const timer = setTimeout(settle, timeoutMs, errorBody('timeout', text));
-      this.#pending.set(id, { recipient, settle });
+      this.#pending.set(id, { recipient, isRoutine, settle });
     });
   }
 
@@ -71,23 +90,30 @@ export class Peers {
   }
 
   /** Serves requests from other processes until `stop` is called. */
-  run(handle: (source: string, body: Body) => Promise<Body>): Promise<void> {
+  run(
+    handle: (source: string, body: Body) => Promise<Body>,
+    onStatus: (problem: string | undefined) => void,
+  ): Promise<void> {
     return this.#mailbox.run((message) => {
       if (message.type === 'heartbeat') {
         this.#expireHeartbeats();
         this.#heartbeats.set(message.sender, performance.now());
-        return false;
-      }
-      if (message.type === 'response') this.#pending.get(message.id)?.settle(message.body);
-      else if (message.type === 'request') {
+      } else if (message.type === 'response') {
+        const pending = this.#pending.get(message.id);
+        pending?.settle(message.body);
+        return pending?.isRoutine === false;
+      } else if (message.type === 'request') {
         const { sender, id, source } = message;
-        const respond = (body: Body) => this.#mailbox.send(sender, { type: 'response', id, body });
+        const isRoutine = message.body.type === HEALTH;
+        const respond = (body: Body) =>
+          this.#mailbox.send(sender, { type: 'response', id, body }, isRoutine);
         handle(source, message.body)
           .then(respond)
           .catch((error: Error) => respond(errorBody('crash', error.message)));
+        return !isRoutine;
       }
-      return true;
-    });
+      return false;
+    }, onStatus);
   }
 
   stop(): void {
@@ -97,7 +123,7 @@ export class Peers {
 
   #expireHeartbeats(): void {
     for (const [id, time] of this.#heartbeats) {
-      if (performance.now() - time > LEASE_MS) this.#heartbeats.delete(id);
+      if (performance.now() - time > HEARTBEAT_TIMEOUT_MS) this.#heartbeats.delete(id);
     }
   }
 }

@@ -10,17 +10,19 @@ import { UsageError } from '../../node/wire/usage-error.ts';
 import type { ActorProgram } from '../actors/actor-storage.ts';
 import { createStoppedError, type RunningService, runService } from '../run-service.ts';
 import type { ServiceStartOptions } from '../start-options.ts';
-import { Database, DatabaseError } from './database.ts';
-import { errorBody, Peers } from './peers.ts';
-import type { PostgresPool } from './pool.ts';
+import { readState } from './backup.ts';
+import { DatabaseError } from './connection/database-error.ts';
+import { Database } from './connection/database.ts';
+import type { PostgresPool } from './connection/pool.ts';
+import { startLeaseThread } from './lease-thread.ts';
+import { type OptionNamer, resolvePostgresOptions } from './options.ts';
+import { errorBody } from './peers.ts';
 import { ENGINE_VERSION, PostgresNode } from './postgres-node.ts';
 import { restoreToPostgres } from './restore.ts';
-import { prepareSchema, quoteSchemaName } from './schema.ts';
-import { Tables } from './tables.ts';
+import { Lease } from './tables/lease.ts';
+import { prepareSchema, quoteSchemaName } from './tables/schema.ts';
 
 const STARTUP_RETRY_MS = 250;
-
-type OptionNamer = (option: keyof ServiceStartOptions | 'dataDir') => string;
 
 /**
  * Starts a process that stores a machine's actors in PostgreSQL. It waits for a server that is unreachable, and fails
@@ -40,10 +42,12 @@ export async function startPostgresService(
   const { actorStorage: storage, name: kind } = program;
   const actors = definition.actors as string;
   const schema = quoteSchemaName(postgresSchema, nameOf('postgresSchema'));
+  const settings = resolvePostgresOptions(options, nameOf);
   const database = await Database.open(postgres, nameOf('postgres'));
   const processId = `${hostname()}-${process.pid}-${randomUUID().slice(0, 8)}`;
-  const tables = new Tables(database, schema, actors, processId);
-  const peers = new Peers(database, schema, processId);
+  const tables = { database, schema, machine: actors, processId };
+  const lease = new Lease(tables, settings.leaseMs);
+  let stopLeaseThread: (() => void) | undefined;
   let node: PostgresNode | undefined;
   let running: Promise<void> | undefined;
   let startupProblem: string | undefined;
@@ -71,10 +75,10 @@ export async function startPostgresService(
       ...((await node?.getStateMetrics()) ?? []),
     ],
     async backup() {
-      const state = await node?.readState().catch((error: Error) => {
+      if (!node) return undefined;
+      const state = await readState(tables, storage).catch((error: Error) => {
         throw new RpcError('temporarily-unavailable', error.message);
       });
-      if (!state) return undefined;
       // Both back ends use the same backup format: a Raft snapshot.
       const versions = { engine: ENGINE_VERSION, service: storage.store.version };
       const applied = { index: 1, term: 1, state, versions };
@@ -84,7 +88,7 @@ export async function startPostgresService(
       for (; ; await delay(STARTUP_RETRY_MS, undefined, { signal })) {
         try {
           await prepareSchema(database, schema);
-          await tables.registerMachine();
+          await lease.register();
           if (restore === undefined) return;
           return await restoreToPostgres(restore, tables, { definition, program, log });
         } catch (error) {
@@ -95,7 +99,9 @@ export async function startPostgresService(
       }
     },
     start() {
-      const started = (node = new PostgresNode({ processId, program, tables, peers, log }));
+      if (typeof postgres === 'string')
+        stopLeaseThread = startLeaseThread(postgres, tables, settings, log);
+      const started = (node = new PostgresNode({ program, tables, lease, log, ...settings }));
       void new Promise<void>((resolve) => {
         running = started
           .run(resolve)
@@ -106,6 +112,7 @@ export async function startPostgresService(
       log(address ? `${actors} is listening on ${address}` : 'Connected to PostgreSQL'),
     drain: async () => node?.drain(),
     async stop() {
+      stopLeaseThread?.();
       await node?.stop();
       await running;
       await database.close();

@@ -229,7 +229,7 @@ describeOnPostgres('actors in PostgreSQL', () => {
   describe('at the owner', () => {
     defineConformanceTests(createStore);
   });
-  describe('at a standby', () => {
-    defineConformanceTests(createStore, true);
+  describe('at a standby, without a cache', () => {
+    defineConformanceTests(() => ({ ...createStore(), cacheSize: 0 }), true);
   });
 });

@@ -6,13 +6,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { serve, type Served, type ServeOptions } from 'maelstate/service';
 import pg from 'pg';
 import { createMachine } from 'xstate';
-import type { ActorStorage } from '../../../src/service/actors/actor-storage.ts';
-import actorStore from '../../../src/service/actors/store/actors.ts';
-import { Database } from '../../../src/service/postgres/database.ts';
-import { Owner } from '../../../src/service/postgres/owner.ts';
-import { createRowChanges } from '../../../src/service/postgres/rows.ts';
-import { prepareSchema } from '../../../src/service/postgres/schema.ts';
-import { Tables } from '../../../src/service/postgres/tables.ts';
+import { Database } from '../../../src/service/postgres/connection/database.ts';
+import { Lease } from '../../../src/service/postgres/tables/lease.ts';
+import { prepareSchema } from '../../../src/service/postgres/tables/schema.ts';
 import order from '../../examples/marketplace/order.ts';
 import shipment from '../../examples/marketplace/shipment.ts';
 import * as warehouse from '../../examples/marketplace/warehouse.ts';
@@ -38,6 +34,11 @@ const getReadiness = async (service: Served): Promise<any> =>
 
 test.each<[ServeOptions, RegExp]>([
   [{ postgres: '' }, /Invalid postgres/],
+  [{ postgres: 'postgres://app:hunter2@127.0.0.1:1,127.0.0.1:2/db' }, /several hosts/],
+  [{ postgres: 'postgres://app:hunter2@localhost,127.0.0.1/db' }, /several hosts/],
+  [{ postgres: 'postgres://app:hunter2@/db?host=localhost,127.0.0.1' }, /several hosts/],
+  [{ postgres: 'postgres://app:hunter2@127.0.0.1/db', leaseTimeout: 10 }, /Invalid leaseTimeout/],
+  [{ cacheSize: 1 }, /cacheSize requires postgres/],
   [{ postgres: 'postgres://app:1/hunter2@127.0.0.1/db' }, /Percent-encode/],
   [{ postgres: 'postgres://app:hunter2@127.0.0.1/db', postgresSchema: 'a"b' }, /postgresSchema/],
   [{ postgres: 'postgres://app:hunter2@127.0.0.1/db', nodes: ['n0'] }, /cannot be combined/],
@@ -104,82 +105,24 @@ describeOnPostgres('the PostgreSQL back end', () => {
     return server.getUrl(undefined, (proxy.address() as AddressInfo).port);
   }
 
-  async function openTables(processId: string) {
+  async function openLease(processId: string) {
     const database = await Database.open(server.getUrl(), 'postgres');
     cleanups.push(() => database.close());
     await prepareSchema(database, schema);
-    const tables = new Tables(database, schema, 'account', processId);
-    await tables.registerMachine();
-    return tables;
+    const lease = new Lease({ database, schema, machine: 'account', processId }, 3000);
+    await lease.register();
+    return lease;
   }
-
-  /** Starts an owner without an actor host. `keep` commits fields of the store's `keep` command. */
-  async function startOwner() {
-    const tables = await openTables('owner');
-    const storage = {
-      store: Reflect.get(actorStore, 'service'),
-      maxStateLength: Infinity,
-      history: { events: 0, bytes: Infinity },
-      describeActor: () => ({ status: 'active', context: {} }),
-    } as unknown as ActorStorage;
-    const owner = (await Owner.acquire(tables, storage, () => {})) as Owner;
-    const running = owner.run(() => {});
-    cleanups.push(() => (owner.stop(), running));
-    const keep = async (fields: object) =>
-      expect(await owner.commit('keep', { token: 0, changes: [], ...fields })).toEqual({});
-    const expectStoredState = async () => {
-      const { state } = await tables.readState(storage);
-      for (const [name, value] of Object.entries(owner.state)) {
-        // Comparing text avoids a diff of 50,000 entries.
-        const isEqual = JSON.stringify(Reflect.get(state, name)) === JSON.stringify(value);
-        expect({ name, isEqual }).toEqual({ name, isEqual: true });
-      }
-    };
-    return { owner, keep, expectStoredState };
-  }
-
-  test('reloads both generations of idempotency keys after each rotation', async () => {
-    const { owner, keep, expectStoredState } = await startOwner();
-    await keep({ changes: [{ id: 'a', actor: { version: 1 } }] });
-    for (let batch = 1; batch <= 11; batch++) {
-      const untaken = Array.from({ length: 10_000 }, (_, index) => ({
-        key: JSON.stringify(['a', `${batch}-${index}`]),
-        asked: 'digest',
-      }));
-      await keep({ untaken });
-      if (batch === 6 || batch === 11) await expectStoredState();
-    }
-    const { keys, earlierKeys } = owner.state;
-    expect([keys.size, earlierKeys.size]).toEqual([10_000, 50_000]);
-  }, 120_000);
-
-  test('retains the keys of deleted actors without rewriting them for each deletion', async () => {
-    const { owner, keep, expectStoredState } = await startOwner();
-    const key = JSON.stringify(['a', 'retained']);
-    await keep({ changes: [{ id: 'a', actor: { version: 1 }, key, asked: 'digest' }] });
-    await keep({ changes: [{ id: 'a' }] });
-    await eventually(async () => expect(owner.state.erasure?.keys).toEqual({ [key]: 'digest' }));
-    await expectStoredState();
-    expect(JSON.stringify(await server.query(`TABLE ${schema}.machines`))).not.toContain(
-      'retained',
-    );
-    await owner.commit('forget');
-    expect(await server.query(`TABLE ${schema}.entries`)).toEqual([]);
-  });
 
   test("leaves no statement waiting on the server while the machine's row is locked", async () => {
-    const tables = await openTables('owner');
-    const { seq = NaN } = (await tables.acquireLease()) ?? {};
+    const lease = await openLease('owner');
+    const { seq = NaN } = (await lease.acquire()) ?? {};
     const blocker = new pg.Client(server.getUrl());
     await blocker.connect();
     cleanups.push(() => blocker.end());
     await blocker.query(`BEGIN; SELECT FROM ${schema}.machines FOR UPDATE`);
-    const attempts = await Promise.allSettled([
-      tables.write({ seq, token: 1, clock: 0 }, createRowChanges()),
-      tables.renewLease(seq),
-      tables.acquireLease(),
-      tables.releaseLease(),
-    ]);
+    expect(await lease.write(seq, 0, {})).toMatchObject({ stage: 'lease', code: '55P03' });
+    const attempts = await Promise.allSettled([lease.renew(0), lease.acquire(), lease.release()]);
     for (const attempt of attempts)
       expect(attempt).toMatchObject({ reason: { isTransient: true } });
     const waiting = `SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'`;
@@ -226,20 +169,22 @@ describeOnPostgres('the PostgreSQL back end', () => {
   });
 
   test('fences the writes and renewals of a replaced owner', async () => {
-    const former = await openTables('former');
-    const current = await openTables('current');
-    const write = (tables: Tables, seq: number, data: string) =>
-      tables.write({ seq, token: 1, clock: 0 }, { ...createRowChanges(), entries: [['k', data]] });
-    const { seq: formerSeq = NaN } = (await former.acquireLease()) ?? {};
+    const former = await openLease('former');
+    const current = await openLease('current');
+    const write = async (lease: Lease, seq: number, data: string) =>
+      (await lease.write(seq, 0, { entries: [['k', data]] })).stage ?? 'committed';
+    const { seq: formerSeq = NaN } = (await former.acquire()) ?? {};
     await server.query(`UPDATE ${schema}.machines SET lease_until = '-infinity'`);
-    const { seq = NaN } = (await current.acquireLease()) ?? {};
-    expect(await write(current, seq, 'first')).toBeDefined();
-    expect(await write(current, seq + 1, 'latest')).toBeDefined();
+    const { seq = NaN } = (await current.acquire()) ?? {};
+    expect(await write(current, seq, 'first')).toBe('committed');
+    expect(await write(current, seq + 1, 'latest')).toBe('committed');
 
-    expect(await write(former, formerSeq, 'stale')).toBeUndefined();
-    expect(await write(former, seq + 2, 'wrong owner')).toBeUndefined();
-    expect(await write(current, seq, 'delayed duplicate')).toBeUndefined();
-    expect(await former.renewLease(formerSeq)).toBeUndefined();
+    expect(await write(former, formerSeq, 'stale')).toBe('fenced');
+    expect(await write(former, seq + 2, 'wrong owner')).toBe('fenced');
+    expect(await write(current, seq, 'delayed duplicate')).toBe('fenced');
+    expect(await former.renew(0)).toBeUndefined();
+    for (const _ of ['first', 'repeated']) expect(await current.settle(seq + 2)).toBe(seq + 4);
+    expect(await write(current, seq + 2, 'settled as lost')).toBe('fenced');
     expect(await server.query(`SELECT data FROM ${schema}.entries`)).toEqual([{ data: 'latest' }]);
   });
 
@@ -277,7 +222,7 @@ describeOnPostgres('the PostgreSQL back end', () => {
       const service = await start({ postgres });
       await eventually(async () => expect(await service.undelivered()).toEqual([]));
       expect((await post(service, '/account/a', deposit)).status).toBe(200);
-      expect(drops).toBe(2);
+      expect(drops).toBe(1);
       expect((await service.get('a')).context.balance).toBe(1);
       expect(await server.query(`SELECT id FROM ${schema}.history`)).toEqual([{ id: 'a' }]);
     },

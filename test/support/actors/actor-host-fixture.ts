@@ -4,7 +4,7 @@ import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
 import { serializeMachineVersion } from '../../../src/service/actors/migration/versions.ts';
 import type { PromiseMetrics } from '../../../src/service/actors/host/promise-metrics.ts';
 import type {
-  HostedActorsState,
+  ReplicatedActorsState,
   PersistedChange,
 } from '../../../src/service/actors/host/host-environment.ts';
 import type { IdempotencyRecord } from '../../../src/service/actors/host/idempotency.ts';
@@ -45,7 +45,7 @@ export class ActorHostFixture {
   folder: string | undefined;
   callMetrics: PromiseMetrics | undefined;
   host!: ActorHost;
-  #state = actorStore.service.initial as HostedActorsState;
+  #state = actorStore.service.initial as ReplicatedActorsState;
   #generation = 0;
   #clock = new SimulatedClock();
   #startedAt = 0;
@@ -107,7 +107,7 @@ export class ActorHostFixture {
       token: 0,
       ...serializeMachineVersion(this.machine, this.module),
     };
-    this.#state = actorStore.service.apply(this.#state, version).state as HostedActorsState;
+    this.#state = actorStore.service.apply(this.#state, version).state as ReplicatedActorsState;
     const host = new ActorHost({
       name: this.machine.id,
       machine: this.machine,
@@ -140,7 +140,7 @@ export class ActorHostFixture {
       changes: change ? [change] : [],
       untaken: untaken ? [untaken] : [],
     };
-    this.#state = actorStore.service.apply(this.#state, command).state as HostedActorsState;
+    this.#state = actorStore.service.apply(this.#state, command).state as ReplicatedActorsState;
     if (!change) return;
     this.changes.push(change);
     if (!this.#crashesAfterNextWrite) return;

@@ -4,6 +4,7 @@ import { UsageError } from '../../../node/wire/usage-error.ts';
 import { createLog, escapeLogMessage } from '../../../node/runtime/log.ts';
 import { parseNodeArguments } from '../../../node/runtime/options/command-line.ts';
 import { toKebabCase } from '../../../node/runtime/options/option-variable.ts';
+import { withoutStateLimit } from '../../../service/postgres/options.ts';
 import { SERVICE_PORT } from '../../../service/service-port.ts';
 import { start } from '../../../service/start.ts';
 import type { ServiceStartOptions } from '../../../service/start-options.ts';
@@ -34,7 +35,8 @@ export async function runRunCommand(
     if (process.stderr.isTTY) stop();
   });
   const definition = await loadNode(file);
-  const program = parseNodeArguments(definition, args, (text) => log(text.trimEnd(), 'error'));
+  const configurable = flags.postgres === undefined ? definition : withoutStateLimit(definition);
+  const program = parseNodeArguments(configurable, args, (text) => log(text.trimEnd(), 'error'));
   const { port = flags.nats === undefined ? SERVICE_PORT : undefined } = flags;
   const nodeLog: Log =
     logFormat === 'json' ? log : (text, level) => log(escapeLogMessage(text), level);

@@ -12,7 +12,21 @@ import type { Arrival, Delivery, OutboxUpdate } from '../store/deliveries.ts';
 import type { TextChanges } from '../store/apply-text-diff.ts';
 
 /** The actor store's replicated state, typed with the actor records that the host writes. */
-export type HostedActorsState = ActorsState<PersistedActor>;
+export type ReplicatedActorsState = ActorsState<PersistedActor>;
+
+/** The committed state. If the back end is an `ActorSource`, it has only the actors that are held. */
+export interface HostedActorsState extends Omit<ReplicatedActorsState, 'actors' | 'keys'> {
+  actors: Pick<ReplicatedActorsState['actors'], 'get'>;
+  keys: Pick<ReplicatedActorsState['keys'], 'get'>;
+}
+
+/** A back end that loads actors and idempotency keys on demand. It also wakes the stored actors. */
+export interface ActorSource {
+  /** Loads these actors into the state, and keeps them there until `work` settles. */
+  hold<T>(ids: readonly string[], work: () => Promise<T>): Promise<T>;
+  /** Runs a command that has this idempotency record. If the key turns out to be stored, loads it and runs the command again. */
+  deduplicate<T>(key: string, run: () => Promise<T>): Promise<T>;
+}
 
 /**
  * Messaging records to commit: deliveries that were received (`arrivals`) and outbox entries to
@@ -55,12 +69,11 @@ export interface HostEnvironment {
   module?: MachineModule;
   /** Retention period for finished actors. Defaults to 24 hours. */
   retentionMs?: number | undefined;
-  /** @deprecated Use `retentionMs`. */
-  endedKeptMs?: number | undefined;
   /** The node's data directory, if it has one. */
   folder?: string | undefined;
   /** Shared by successive hosts on this node, so that counters never reset. */
   callMetrics?: PromiseMetrics | undefined;
+  source?: ActorSource | undefined;
   /** Returns the latest applied state. */
   state(): HostedActorsState;
   /** Returns whether the state has reached its size limit. */

@@ -61,7 +61,11 @@ export const markAsUnhandled = (
  */
 export function findPreviousResult(
   record: IdempotencyRecord | undefined,
-  { keys, earlierKeys, erasure }: Pick<ActorsState, 'keys' | 'earlierKeys' | 'erasure'>,
+  {
+    keys,
+    earlierKeys,
+    erasure,
+  }: Pick<ActorsState, 'earlierKeys' | 'erasure'> & { keys: Pick<ActorsState['keys'], 'get'> },
   now: () => number,
 ): { taken: boolean; beganAt?: number } | undefined {
   if (!record) return undefined;

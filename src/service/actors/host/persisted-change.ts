@@ -25,14 +25,7 @@ export function buildPersistedChange(
   id: string,
   system: ActorSystem,
   before: PersistedActor | undefined,
-  {
-    machine,
-    module,
-    endedKeptMs,
-    retentionMs = endedKeptMs ?? DAY_MS,
-    now,
-    state,
-  }: HostEnvironment,
+  { machine, module, retentionMs = DAY_MS, now, state }: HostEnvironment,
 ): PersistedChange & { actor: PersistedActor } {
   const timestamp = now();
   const baseVersion = Math.max(timestamp, state().lastGone ?? 0);

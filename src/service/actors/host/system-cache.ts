@@ -90,6 +90,10 @@ export class SystemCache {
     });
   }
 
+  evict(id: string): void {
+    this.#cache.delete(id);
+  }
+
   /** Takes the actor's system from the cache, restores it from the store, or creates it. */
   load(id: string, command?: HostCommand): ActorSystem {
     if (this.hasStopped) throw createNotOwnerError();

@@ -45,6 +45,11 @@ export class WakeupScheduler {
     this.#timers.set(id, { at, timer, contexts: contexts ?? existing?.contexts });
   }
 
+  /** Returns the time of an actor's pending wakeup, or `Infinity`. */
+  getTime(id: string): number {
+    return this.#timers.get(id)?.at ?? Infinity;
+  }
+
   getContexts(id: string): TimerContexts | undefined {
     return this.#timers.get(id)?.contexts;
   }

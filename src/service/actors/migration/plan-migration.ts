@@ -1,5 +1,5 @@
 import { isStateMachine } from '../../../node/xstate/internals.ts';
-import type { HostedActorsState } from '../host/host-environment.ts';
+import type { ReplicatedActorsState } from '../host/host-environment.ts';
 import type { Delivery } from '../store/deliveries.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { migrateActor, type MigrationTarget } from './migrate.ts';
@@ -46,7 +46,7 @@ export interface MigrationPlan {
  */
 export function planMigration(
   version: MigrationTarget,
-  { actors, sent }: Pick<HostedActorsState, 'actors' | 'sent'>,
+  { actors, sent }: Pick<ReplicatedActorsState, 'actors' | 'sent'>,
   runningChart?: number,
 ): MigrationPlan {
   const plan: MigrationPlan = { living: 0, unchanged: 0, enters: [], waits: [], skips: [] };

@@ -53,7 +53,10 @@ export function createFilter(
  * Returns whether an active actor has a promise that has run for over 10 minutes or was started at
  * least 5 times.
  */
-export function isStuck({ status, promises }: PersistedActor, now: number): boolean {
+export function isStuck(
+  { status, promises }: Pick<PersistedActor, 'status' | 'promises'>,
+  now: number,
+): boolean {
   if (status !== 'active' || !promises) return false;
   return now - (promises.at ?? now) > STUCK_AFTER_MS || promises.times >= STUCK_AFTER_STARTS;
 }

@@ -25,10 +25,19 @@ export interface ActorCounts {
   traffic?: Traffic[];
 }
 
+/** An actor, or `count` actors that have the same status and state. */
+export type ActorGroup = Pick<PersistedActor, 'status' | 'value' | 'waits' | 'promises'> & {
+  count?: number;
+};
+
+export function* listValues<Value>(map: Iterable<[string, Value]>): Generator<Value> {
+  for (const [, value] of map) yield value;
+}
+
 /** Counts actors by status and state, periodically yielding to the event loop. */
 export async function countActors(
   machine: AnyStateMachine,
-  actors: Iterable<[string, PersistedActor]>,
+  actors: Iterable<ActorGroup>,
   now: number,
 ): Promise<ActorCounts> {
   const groups = new Map<
@@ -36,12 +45,12 @@ export async function countActors(
     Pick<PersistedActor, 'value' | 'status' | 'waits'> & { count: number }
   >();
   let stuck = 0;
-  await forEachChunked(actors, ([, actor]) => {
-    const { value, status, waits } = actor;
+  await forEachChunked(actors, (actor) => {
+    const { value, status, waits, count = 1 } = actor;
     const key = `${status} ${waits !== undefined} ${stringifyStateValue(value)}`;
     const group = groups.get(key);
-    if (group) group.count++;
-    else groups.set(key, { value, status, waits, count: 1 });
+    if (group) group.count += count;
+    else groups.set(key, { value, status, waits, count });
     if (isStuck(actor, now)) stuck++;
   });
   const statuses = new Map(STATUSES.map((status) => [status, 0]));

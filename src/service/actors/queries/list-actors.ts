@@ -16,6 +16,13 @@ export interface ListOptions extends ActorFilter {
   with?: string;
 }
 
+type Entry = [id: string, actor: PersistedActor];
+
+/** Actors in ID order, either in memory or as pages from a database. */
+export type ListedActors = Iterable<Entry> | AsyncIterable<Entry[]>;
+
+export const DEFAULT_LIST_LIMIT = 100;
+
 /** Length of the excerpt of a context, in characters. */
 const EXCERPT_LENGTH = 100;
 
@@ -42,8 +49,8 @@ export function* listAfter<Actor>(actors: VersionedMap<string, Actor>, after = '
  */
 export async function listActors(
   machine: AnyStateMachine,
-  actors: Iterable<[string, PersistedActor]>,
-  { after, limit = 100, with: include, ...filter }: ListOptions,
+  actors: ListedActors,
+  { after, limit = DEFAULT_LIST_LIMIT, with: include, ...filter }: ListOptions,
   now: number,
 ): Promise<object> {
   const matchesFilter = createFilter(machine, filter, now);
@@ -52,14 +59,18 @@ export async function listActors(
   const found: { id: string; kept: PersistedActor }[] = [];
   let length = 0;
   let hasMore = false;
-  await forEachChunked(actors, ([id, actor]) => {
+  const visit = ([id, actor]: Entry) => {
     wasStateSeen ||= matchesState(state as string, actor.value);
     if (!matchesFilter(actor)) return true;
     hasMore = found.length >= limit || length >= MAX_LENGTH;
     if (!hasMore) found.push({ id, kept: actor });
     if (include === 'context') length += actor.text.length;
     return !hasMore;
-  });
+  };
+  for await (const entries of Symbol.iterator in actors ? [actors] : actors) {
+    await forEachChunked(entries, visit);
+    if (hasMore) break;
+  }
   // Validate only on the first page, because matching actors may have been on earlier pages.
   if (!wasStateSeen && after === undefined) assertStateExists(machine, state as string);
   const describe = ({ id, kept: actor }: (typeof found)[number]) => {

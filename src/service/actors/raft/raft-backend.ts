@@ -11,10 +11,12 @@ import { eraseQuarantinedLogs, QUARANTINED_LOG_RETENTION_MS } from '../host/eras
 import { type BatchWriter, createGroupCommit } from '../host/group-commit.ts';
 import type {
   DeliveryUpdates,
-  HostedActorsState,
+  ReplicatedActorsState,
   PersistedChange,
 } from '../host/host-environment.ts';
 import { isCurrentMachineVersion } from '../migration/versions.ts';
+import { listValues } from '../queries/count-actors.ts';
+import { listAfter } from '../queries/list-actors.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { diffText } from './text-diff.ts';
 
@@ -34,8 +36,8 @@ const REGISTER_RETRY_MS = 1000;
 interface AppliedStoreEntry {
   /** Absent if the state was installed from a Raft snapshot. */
   command?: { type: string; changes?: PersistedChange[] } & DeliveryUpdates;
-  before: HostedActorsState;
-  state: HostedActorsState;
+  before: ReplicatedActorsState;
+  state: ReplicatedActorsState;
   /** Cluster time when the entry was written, in milliseconds since the Unix epoch. */
   now: number;
   isLeader: boolean;
@@ -53,7 +55,7 @@ interface AppliedStoreEntry {
  */
 export class RaftBackend implements Sidecar, ActorStore {
   /** The replicated state, as of the last log entry that this node applied. */
-  state: HostedActorsState | undefined;
+  state: ReplicatedActorsState | undefined;
   readonly #node: SidecarNode;
   readonly #machineVersion: ActorStorage['machineVersion'];
   readonly #history: ActorHistoryStore | undefined;
@@ -83,13 +85,21 @@ export class RaftBackend implements Sidecar, ActorStore {
     return this.#applied ? this.#applied.clock() : this.#node.now();
   }
 
-  async latest(): Promise<HostedActorsState> {
+  async latest(): Promise<ReplicatedActorsState> {
     const { state } = await this.commit('look');
     return (this.state ??= state); // `this.state` is unset if no entry was applied since startup.
   }
 
   async commit(type: (typeof STORE_REQUEST_TYPES)[number], fields?: object): Promise<any> {
     return unwrapReply(await this.#node.askMachine({ type, ...fields }));
+  }
+
+  list(after: string | undefined) {
+    return listAfter((this.state as ReplicatedActorsState).actors, after);
+  }
+
+  async count() {
+    return listValues((this.state as ReplicatedActorsState).actors);
   }
 
   async readHistory(id: string) {

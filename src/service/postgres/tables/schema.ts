@@ -1,7 +1,31 @@
-import { UsageError } from '../../node/wire/usage-error.ts';
-import type { Database, Query } from './database.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
+import { DatabaseError, NO_PRIVILEGE, READ_ONLY } from '../connection/database-error.ts';
+import type { Database, Query } from '../connection/database.ts';
+import { buildAdditions } from './additions.ts';
 
 const MIGRATION_TIMEOUT_MS = 60_000;
+
+/** The tables of one machine, as one process uses them. */
+export interface Tables {
+  database: Database;
+  /** The result of `quoteSchemaName`. */
+  schema: string;
+  machine: string;
+  processId: string;
+}
+
+/** One column of each table that the service writes. */
+const WRITTEN_COLUMNS = {
+  machines: 'machine',
+  actors: 'machine',
+  entries: 'machine',
+  history: 'machine',
+  messages: 'recipient',
+  wakeups: 'machine',
+  idempotency_keys: 'machine',
+};
+
+const LOCK_SCHEMA = `SELECT pg_advisory_xact_lock(hashtext('maelstate.schema'))`;
 
 /** One migration per schema version. Released migrations never change. */
 const migrations = [
@@ -65,10 +89,14 @@ export function quoteSchemaName(name: string, optionName: string): string {
  *
  * @param schema the result of `quoteSchemaName`
  */
-export async function prepareSchema({ query }: Database, schema: string): Promise<void> {
-  const [server] = await query<{ encoding: string }>(
-    `SELECT current_setting('server_encoding') AS encoding`,
+export async function prepareSchema({ control: query }: Database, schema: string): Promise<void> {
+  const [server] = await query<{ encoding: string; read_only: string; role: string }>(
+    `SELECT current_setting('server_encoding') AS encoding, quote_ident(current_user) AS role,
+       current_setting('transaction_read_only') AS read_only`,
   );
+  if (server?.read_only === 'on') {
+    throw new DatabaseError({ code: READ_ONLY, message: 'cannot write' });
+  }
   if (server?.encoding !== 'UTF8') {
     throw new UsageError(
       `The PostgreSQL database uses the encoding ${server?.encoding}. Use a database that was created with ENCODING 'UTF8'.`,
@@ -82,8 +110,7 @@ export async function prepareSchema({ query }: Database, schema: string): Promis
       END IF;`,
   );
   const migrate = `
-    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-    SELECT pg_advisory_xact_lock(hashtext('maelstate.schema'));
+    ${LOCK_SCHEMA};
     DO $$ BEGIN
       IF to_regnamespace('${schema}') IS NULL THEN CREATE SCHEMA ${schema}; END IF;
       IF to_regclass('${schema}.schema_versions') IS NULL THEN
@@ -93,20 +120,35 @@ export async function prepareSchema({ query }: Database, schema: string): Promis
     END $$`;
   await query(migrate, [], MIGRATION_TIMEOUT_MS);
   await checkSchemaVersion(query, schema);
+  await applyAdditions(query, schema, server.role);
   // EXPLAIN checks privileges without running the statement.
-  const checks = Object.entries({
-    machines: 'machine',
-    actors: 'machine',
-    entries: 'machine',
-    history: 'machine',
-    messages: 'recipient',
-  }).map(
+  const checks = Object.entries(WRITTEN_COLUMNS).map(
     ([table, column]) => `
       EXPLAIN INSERT INTO ${schema}.${table} DEFAULT VALUES;
       EXPLAIN UPDATE ${schema}.${table} SET ${column} = ${column};
       EXPLAIN DELETE FROM ${schema}.${table};`,
   );
   await query(checks.join(''));
+}
+
+/** @throws UsageError with the SQL for an administrator, if the role cannot apply the additions */
+async function applyAdditions(query: Query, schema: string, role: string): Promise<void> {
+  const additions = buildAdditions(schema);
+  try {
+    const apply = `${LOCK_SCHEMA};
+      DO $$ BEGIN IF to_regclass('${schema}.schema_additions') IS NULL THEN ${additions} END IF; END $$`;
+    await query(apply, [], MIGRATION_TIMEOUT_MS);
+  } catch (error) {
+    if ((error as DatabaseError).code !== NO_PRIVILEGE) throw error;
+    throw new UsageError(
+      `This release adds tables to the PostgreSQL schema ${schema}, but the role ${role} lacks CREATE on that schema. Have an administrator run this SQL, which is safe while the service is running, and then start again:
+
+BEGIN;${additions}
+GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA ${schema} TO ${role};
+GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA ${schema} TO ${role};
+COMMIT;`,
+    );
+  }
 }
 
 /** @throws UsageError if a newer release has upgraded the schema */

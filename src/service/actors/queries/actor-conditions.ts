@@ -1,0 +1,46 @@
+import { type AnyStateMachine, type AnyStateNode, pathToStateValue } from 'xstate';
+import { getStateTags } from '../system/states.ts';
+import type { ActorFilter } from './actor-filter.ts';
+
+/**
+ * A filter in a form that a database can evaluate without the machine. Every actor that matches the
+ * filter meets the conditions, but an actor can meet them without matching.
+ */
+export interface ActorConditions {
+  status?: string | undefined;
+  /** The path of a state that must be active. */
+  state?: readonly string[] | undefined;
+  /** The states that have the tag. `choices` are the positions in `path` whose parent isn't parallel. */
+  tagged?: { path: readonly string[]; choices: number[] }[] | undefined;
+  /** The context must contain one of `values` below properties with these names, in this order. */
+  context?: { names: string[]; values: unknown[] }[];
+}
+
+export function toActorConditions(machine: AnyStateMachine, filter: ActorFilter): ActorConditions {
+  const { state, tag, status, context = {} } = filter;
+  // A backslash escapes a dot in a state name.
+  const path = state === undefined || state.includes('\\') ? undefined : state.split('.');
+  // A list must see every actor in an unknown state, to tell a removed state from a misspelled one.
+  if (path && !getStateTags(machine, pathToStateValue(path))) return { state: path };
+  return {
+    status,
+    state: path,
+    tagged: tag === undefined ? undefined : [...findTagged(machine.root, tag, [])],
+    context: Object.entries(context).map(([contextPath, text]) => ({
+      names: contextPath.split('.').filter((name) => name !== '*'),
+      values: [text, true, false, null, ...[Number(text)].filter(Number.isFinite)].filter(
+        (value) => String(value) === text,
+      ),
+    })),
+  };
+}
+
+function* findTagged(
+  { tags, path, type, states }: AnyStateNode,
+  tag: string,
+  choices: number[],
+): Generator<NonNullable<ActorConditions['tagged']>[number]> {
+  if (tags.includes(tag)) return yield { path, choices };
+  const childChoices = type === 'parallel' ? choices : [...choices, path.length];
+  for (const child of Object.values(states)) yield* findTagged(child, tag, childChoices);
+}

@@ -1,0 +1,74 @@
+import type { TSchema } from 'typebox';
+import type { NodeDefinition } from '../../node/api/define-node.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
+import type { ServiceStartOptions } from '../start-options.ts';
+
+/** Returns an option's name as the user writes it. */
+export type OptionNamer = (option: keyof ServiceStartOptions | 'dataDir') => string;
+
+const DAY_MS = 86_400_000;
+
+/** The numeric options that apply only to PostgreSQL. `title` is the unit. */
+export const postgresOptions = {
+  leaseTimeout: {
+    title: 'ms',
+    minimum: 1000,
+    maximum: DAY_MS,
+    default: 3000,
+    description: 'how long after the owner crashes a standby takes over',
+  },
+  stallTimeout: {
+    title: 'ms',
+    minimum: 0,
+    maximum: DAY_MS,
+    default: 30_000,
+    description: 'how long the owner keeps its lease while its event loop is blocked',
+  },
+  cacheSize: {
+    title: 'MB',
+    minimum: 0,
+    maximum: 1_000_000,
+    default: 32,
+    description: 'memory for actors that no request is using',
+  },
+  keyRetention: {
+    title: 'hours',
+    minimum: 0,
+    maximum: 1_000_000,
+    default: 24,
+    description: 'retention period for idempotency keys',
+  },
+} as const satisfies Partial<Record<keyof ServiceStartOptions, object>>;
+
+export const POSTGRES_OPTION_NAMES = Object.keys(
+  postgresOptions,
+) as (keyof typeof postgresOptions)[];
+
+/** @throws UsageError if an option is invalid */
+export function resolvePostgresOptions(options: ServiceStartOptions, nameOf: OptionNamer) {
+  const resolve = (name: keyof typeof postgresOptions): number => {
+    const { title, minimum, maximum, default: fallback } = postgresOptions[name];
+    const value = options[name] ?? fallback;
+    if (typeof value === 'number' && value >= minimum && value <= maximum) return value;
+    throw new UsageError(
+      `Invalid ${nameOf(name)}: expected a number from ${minimum} to ${maximum} (${title}).`,
+    );
+  };
+  return {
+    leaseMs: resolve('leaseTimeout'),
+    stallMs: resolve('stallTimeout'),
+    cacheBytes: resolve('cacheSize') * 1_000_000,
+    keyRetentionMs: resolve('keyRetention') * 3_600_000,
+  };
+}
+
+/** Removes the default and the maximum of `maxState`, which exist because Raft keeps the state in memory. */
+export function withoutStateLimit(definition: NodeDefinition): NodeDefinition {
+  const { options, actors } = definition;
+  if (actors === undefined) return definition;
+  const { maximum: _, ...limit } = options.properties['maxState'] as TSchema & { maximum?: number };
+  const maxState = { ...limit, default: undefined };
+  const required = options.required?.filter((name) => name !== 'maxState');
+  const unlimited = { ...options, required, properties: { ...options.properties, maxState } };
+  return Object.create(definition, { options: { value: unlimited } }) as NodeDefinition;
+}

@@ -1,0 +1,233 @@
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
+import { RpcError } from '../../../node/api/rpc-error.ts';
+import { createNotOwnerError } from '../../actors/errors.ts';
+import { DatabaseError, LOCK_TIMEOUT, STATEMENT_TIMEOUT } from '../connection/database-error.ts';
+import type { Lease } from '../tables/lease.ts';
+import type { RowChanges } from '../tables/rows.ts';
+
+const RETRY_MS = 50;
+
+/** How long commits are retried before they fail and the service stops being ready. */
+const RETRY_TIMEOUT_MS = 1500;
+
+/** How long the owner stays idle before it checks that it could commit. */
+const PROBE_INTERVAL_MS = 500;
+
+/** A transaction takes no further writes after it reaches this many characters. */
+const MAX_BATCH_LENGTH = 4_000_000;
+
+export const createTakeoverError = () =>
+  createNotOwnerError('Another process took over the actors');
+
+/** A batch of writes, applied to a copy of the committed state. */
+export interface PreparedCommit {
+  changes: RowChanges;
+  clock: number;
+  /** Called after the commit, with its sequence number. */
+  finish(seq: number): void;
+}
+
+interface CommitTarget<Write> {
+  prepare(writes: Write[]): PreparedCommit;
+  /** Returns whether a write has one of these idempotency keys, given as row keys. */
+  hasKey(write: Write, keys: ReadonlySet<string>): boolean;
+  /** Called when `problem` changes. */
+  onProblem(problem: string | undefined): void;
+}
+
+interface QueuedWrite<Write> {
+  write: Write;
+  length: number;
+  resolve(): void;
+  reject(error: Error): void;
+}
+
+/** A write failed because of its own rows, so the other writes of its batch can succeed. */
+class RowError extends Error {
+  constructor(cause: DatabaseError) {
+    // A plain error is permanent, and the host treats it like an error in the machine.
+    const reply = cause.isRowRejected ? new Error(cause.message) : toUnavailable(cause);
+    super(cause.message, { cause: reply });
+  }
+}
+
+export const toUnavailable = ({ message }: Error) =>
+  new RpcError('temporarily-unavailable', message);
+
+/**
+ * Commits an owner's writes in order. Writes that arrive during a commit form the next one. A
+ * commit that is known to have failed affects only its callers, so running promises continue.
+ */
+export class Committer<Write> {
+  /** Why commits currently fail, if they do. */
+  problem: string | undefined;
+  /** The sequence number of the last write. */
+  seq: number;
+  readonly #lease: Lease;
+  readonly #target: CommitTarget<Write>;
+  readonly #queue: QueuedWrite<Write>[] = [];
+  /** The rows of the last failed commit. Only rows like them show whether a full disk has space again. */
+  #failedChanges: RowChanges = {};
+  #failingSince: number | undefined;
+  #isStopped = false;
+  #wake = () => {};
+
+  constructor(lease: Lease, seq: number, target: CommitTarget<Write>) {
+    this.#lease = lease;
+    this.seq = seq;
+    this.#target = target;
+  }
+
+  /**
+   * Resolves after the commit.
+   *
+   * @throws RpcError `timeout` if the write may have committed, or `temporarily-unavailable`
+   * @throws Error if the database rejected the write's rows
+   */
+  submit(write: Write, length = 0): Promise<void> {
+    if (this.#isStopped) return Promise.reject(createNotOwnerError());
+    this.#wake();
+    return new Promise((resolve, reject) => this.#queue.push({ write, length, resolve, reject }));
+  }
+
+  /** Makes `run` return after the current commit. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#wake();
+  }
+
+  /** @throws RpcError if another process took over, or if the outcome of a commit is unknown */
+  async run(): Promise<void> {
+    let batch: QueuedWrite<Write>[] = [];
+    try {
+      for (await this.#waitForWork(); !this.#isStopped; await this.#waitForWork()) {
+        let total = 0;
+        const end = this.#queue.findIndex(({ length }) => (total += length) > MAX_BATCH_LENGTH);
+        batch = this.#queue.splice(0, end === -1 ? Infinity : end + 1);
+        await (batch.length > 0 ? this.#commit(batch) : this.#probe());
+      }
+    } catch (error) {
+      const reply = error instanceof RpcError ? error : new RpcError('crash', String(error));
+      for (const { reject } of batch) reject(reply);
+      throw reply;
+    } finally {
+      this.#isStopped = true;
+      for (const { reject } of this.#queue.splice(0)) reject(createNotOwnerError());
+    }
+  }
+
+  async #waitForWork(): Promise<void> {
+    if (this.#queue.length === 0 && !this.#isStopped) {
+      let timer: NodeJS.Timeout | undefined;
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+        timer = setTimeout(resolve, PROBE_INTERVAL_MS);
+      });
+      clearTimeout(timer);
+    }
+    await nextTurn(); // Lets the other writes of this event loop iteration join the batch.
+  }
+
+  async #commit(writes: QueuedWrite<Write>[]): Promise<void> {
+    for (let batch = writes; batch.length > 0;) {
+      const { changes, clock, finish } = this.#target.prepare(batch.map(({ write }) => write));
+      try {
+        const duplicates = await this.#write(changes, clock);
+        if (duplicates) {
+          batch = batch.filter(({ write, reject }) => {
+            if (!this.#target.hasKey(write, duplicates)) return true;
+            reject(new RpcError('temporarily-unavailable', 'The idempotency key is in use'));
+            return false;
+          });
+          continue;
+        }
+        if (changes.actors) this.#recover();
+        finish(this.seq);
+        for (const { resolve } of batch) resolve();
+        return;
+      } catch (error) {
+        if (error instanceof RowError) {
+          if (batch.length === 1) return batch[0]?.reject(error.cause as Error);
+          await this.#commit(batch.slice(0, batch.length / 2));
+          return this.#commit(batch.slice(batch.length / 2));
+        }
+        if (!(error instanceof DatabaseError)) throw error;
+        if (this.#recordFailure(error, changes) || this.#isStopped) {
+          for (const { reject } of batch) reject(toUnavailable(error));
+          return;
+        }
+        await delay(RETRY_MS);
+      }
+    }
+  }
+
+  /** Checks that a commit would succeed, so that readiness is right even without requests. */
+  async #probe(): Promise<void> {
+    try {
+      await this.#write({ ...this.#failedChanges, isProbe: true }, 0);
+    } catch (error) {
+      if (error instanceof DatabaseError)
+        return void this.#recordFailure(error, this.#failedChanges);
+      if (!(error instanceof RowError)) throw error;
+    }
+    this.#recover();
+  }
+
+  /** Returns whether commits have been failing for too long to retry them. */
+  #recordFailure(error: DatabaseError, changes: RowChanges): boolean {
+    if (error.code === STATEMENT_TIMEOUT) this.#failedChanges = {};
+    else if (changes.actors) this.#failedChanges = changes;
+    this.#failingSince ??= performance.now();
+    if (performance.now() - this.#failingSince < RETRY_TIMEOUT_MS) return false;
+    if (this.problem !== error.message) this.#target.onProblem((this.problem = error.message));
+    return true;
+  }
+
+  #recover(): void {
+    if (this.#failingSince === undefined) return;
+    this.#failedChanges = {};
+    this.#failingSince = undefined;
+    if (this.problem !== undefined) this.#target.onProblem((this.problem = undefined));
+  }
+
+  /**
+   * Makes one attempt. Returns the row keys of duplicate idempotency keys, if they prevented the write.
+   *
+   * @throws DatabaseError or RowError if nothing was written
+   */
+  async #write(changes: RowChanges, clock: number): Promise<Set<string> | undefined> {
+    let result;
+    try {
+      result = await this.#lease.write(this.seq, clock, changes);
+    } catch (error) {
+      if (!(error instanceof DatabaseError)) throw error;
+      if (error.isRowRejected) throw new RowError(error);
+      if (error.mayHaveCommitted && !changes.isProbe && (await this.#settle())) return undefined;
+      throw error;
+    }
+    const { stage, code, message, duplicates } = result;
+    if (duplicates) return new Set(duplicates);
+    if (stage === 'fenced') throw createTakeoverError();
+    if (stage === undefined) this.seq++;
+    else if (stage !== 'probed') {
+      const error = new DatabaseError({ code, message, severity: 'ERROR' });
+      const isOwnFault = stage === 'rows' && (error.isRowRejected || code === LOCK_TIMEOUT);
+      throw isOwnFault ? new RowError(error) : error;
+    }
+    return undefined;
+  }
+
+  /** Returns whether the write whose response was lost has committed. It cannot commit later. */
+  async #settle(): Promise<boolean> {
+    for (const deadline = performance.now() + this.#lease.durationMs; ; await delay(RETRY_MS)) {
+      const isLast = performance.now() > deadline;
+      const seq = await this.#lease.settle(this.seq).catch((error: Error) => error);
+      if (seq instanceof Error && !isLast) continue;
+      if (typeof seq !== 'number')
+        throw new RpcError('timeout', (seq ?? createTakeoverError()).message);
+      const hasCommitted = seq === this.seq + 3;
+      this.seq = seq;
+      return hasCommitted;
+    }
+  }
+}

@@ -1,0 +1,135 @@
+import type { ActorHost } from '../../actors/host/actor-host.ts';
+import { forEachChunked } from '../../actors/queries/for-each-chunked.ts';
+import { scanActors } from '../tables/actor-table.ts';
+import { TRIMMED_FRACTION, trimHistory } from '../tables/history-table.ts';
+import { eraseKeys, expireKeys, importKeys } from '../tables/key-table.ts';
+import type { RowChanges } from '../tables/rows.ts';
+import { addWakeups, getWakeTime } from '../tables/wakeup-table.ts';
+import { sleep } from './keep-lease.ts';
+import type { Owner } from './owner.ts';
+import { WAKEUP_POLL_MS, WakeupPoller } from './wakeup-poller.ts';
+
+/** How often the owner checks for keys to erase and history to trim, and retries a failed task. */
+const CHECK_INTERVAL_MS = 250;
+const RETRY_MS = 1000;
+
+const KEY_EXPIRY_INTERVAL_MS = 10_000;
+
+/** The owner's background tasks. Requests never wait for them, and they end with the ownership. */
+export class Maintenance {
+  /** Resolves when the actors have been counted. */
+  readonly counted: Promise<void>;
+  readonly #owner: Owner;
+  readonly #wakeups: WakeupPoller;
+  readonly #keysImported: Promise<void>;
+  /** How many bytes of history can be written before the next trim. The limits may have changed, so it starts at 0. */
+  #historyHeadroom = 0;
+
+  constructor(owner: Owner, host: ActorHost) {
+    const { tables } = owner.options;
+    this.#owner = owner;
+    this.#wakeups = new WakeupPoller(owner, host);
+    const { store, notes } = owner.owned;
+    this.counted = this.#run('count the actors', () => owner.counts.scan());
+    this.#keysImported = this.#run('copy the idempotency keys', async () => {
+      if (notes.isIndexed) return;
+      await this.#drain(importKeys(tables, store.erasure?.keys ?? {}, owner.now()));
+    });
+    void this.#run('check the stored actors', () => this.#checkActors());
+    void this.#run('read the timers', () => this.#drain(this.#wakeups.poll()), WAKEUP_POLL_MS);
+    void this.#run('trim the history', () => this.#trimHistory(), CHECK_INTERVAL_MS);
+    void this.#run('erase idempotency keys', () => this.#eraseKeys(), CHECK_INTERVAL_MS);
+    void this.#run('delete expired keys', () => this.#expireKeys(), KEY_EXPIRY_INTERVAL_MS);
+  }
+
+  /** Records the history entries of a commit. */
+  addHistory(rows: RowChanges['history'] = []): void {
+    for (const [, , data] of rows) this.#historyHeadroom -= Buffer.byteLength(data);
+  }
+
+  /** Deletes the idempotency keys of all deleted actors. */
+  async eraseKeysNow(): Promise<void> {
+    await this.#keysImported;
+    await this.#drain(eraseKeys(this.#owner.options.tables, this.#owner.now(), true));
+  }
+
+  /** Runs a task until it succeeds, or repeatedly if there is an interval. */
+  async #run(description: string, task: () => Promise<void>, intervalMs?: number): Promise<void> {
+    const { signal, options } = this.#owner;
+    for (let failureCount = 0; !signal.aborted;) {
+      try {
+        await task();
+        if (intervalMs === undefined) return;
+        failureCount = 0;
+      } catch (error) {
+        // A single failure is usually a brief lock or a lost connection.
+        if (++failureCount === 3)
+          options.log(`Cannot ${description}. ${(error as Error).message} (retrying)`, 'warning');
+      }
+      await sleep(failureCount > 0 ? RETRY_MS : (intervalMs as number), signal);
+    }
+  }
+
+  async #drain(steps: AsyncIterable<unknown>): Promise<void> {
+    for await (const _ of steps) this.#owner.signal.throwIfAborted();
+  }
+
+  /**
+   * Reads every actor once after the machine has changed or an earlier release was the owner. It
+   * migrates the actors that need it, completes the `wakeups` table, and discards unused machine versions.
+   */
+  async #checkActors(): Promise<void> {
+    const owner = this.#owner;
+    const { tables, storage } = owner.options;
+    const { isIndexed, migratedTo } = owner.owned.notes;
+    if (isIndexed && migratedTo === storage.migrationKey) return;
+    const usedCharts = new Set<number | undefined>();
+    for await (const page of scanActors(tables)) {
+      owner.signal.throwIfAborted();
+      if (!isIndexed) await addWakeups(tables, page);
+      const outdated: string[] = [];
+      await forEachChunked(page, ([id, actor]) => {
+        usedCharts.add(actor.chart).add((actor.before ?? actor).chart);
+        // The poller wakes the others.
+        if (getWakeTime(actor) !== 0 && storage.needsMigration(actor, owner.state.charts))
+          outdated.push(id);
+      });
+      const wakeups = [];
+      for (const id of outdated) wakeups.push((await this.#wakeups.start(id)).woken);
+      if ((await Promise.all(wakeups)).includes(false)) throw new Error('A write failed');
+    }
+    await this.#keysImported;
+    const command = { type: 'run', token: owner.state.token, ...storage.machineVersion };
+    const notes = { isIndexed: true, migratedTo: storage.migrationKey };
+    await owner.submit({ command, usedCharts, notes });
+  }
+
+  async #trimHistory(): Promise<void> {
+    if (this.#historyHeadroom > 0) return;
+    const { tables, storage } = this.#owner.options;
+    const { bytes } = storage.history;
+    const headroomBefore = this.#historyHeadroom;
+    const remaining = await trimHistory(tables, storage.history);
+    // The minimum keeps a history that stays just below its limit from being scanned constantly.
+    const headroom = Math.max(bytes - remaining, (bytes * (1 - TRIMMED_FRACTION)) / 4);
+    this.#historyHeadroom += headroom - headroomBefore;
+  }
+
+  async #eraseKeys(): Promise<void> {
+    const owner = this.#owner;
+    const { dueAt = Infinity } = owner.state.erasure ?? {};
+    if (dueAt <= owner.now()) await owner.submit({}); // Every commit starts an erasure that is due.
+    const { doneAt = 0 } = owner.state.erasure ?? {};
+    if (doneAt <= (owner.owned.notes.erasedAt ?? 0)) return;
+    await this.#keysImported;
+    await this.#drain(eraseKeys(owner.options.tables, doneAt, false));
+    await owner.submit({ notes: { erasedAt: doneAt } });
+  }
+
+  async #expireKeys(): Promise<void> {
+    const owner = this.#owner;
+    const [recentSince = 0] = owner.owned.notes.keysRotatedAt ?? [];
+    const before = Math.min(owner.now() - owner.options.keyRetentionMs, recentSince);
+    if (before > 0) await this.#drain(expireKeys(owner.options.tables, before));
+  }
+}

@@ -1,0 +1,239 @@
+import type { Log } from '../../../node/api/log.ts';
+import type { Json } from '../../../node/wire/json-value.ts';
+import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import type { DeliveryUpdates, PersistedChange } from '../../actors/host/host-environment.ts';
+import type { IdempotencyRecord } from '../../actors/host/idempotency.ts';
+import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
+import { BULK_TIMEOUT_MS } from '../connection/database.ts';
+import { IS_KEY_ENTRY } from '../tables/key-table.ts';
+import {
+  decodeState,
+  encodeHeader,
+  ERASED_KEYS,
+  getDataPrefix,
+  getHeaderMembers,
+  type HeaderNotes,
+  KEY_MAPS,
+  parseData,
+  RESIDENT_MAPS,
+  type RowChanges,
+  type StoreState,
+  toActorRow,
+  toEntryKey,
+  toKeyRow,
+  toRowKey,
+  toWakeupRow,
+} from '../tables/rows.ts';
+import type { Tables } from '../tables/schema.ts';
+import { getWakeTime } from '../tables/wakeup-table.ts';
+import type { ActorCache, StoredRow } from './actor-cache.ts';
+
+/** Keys per generation in the `entries` table. The latest this many keys never expire. */
+export const RECENT_KEYS = 50_000;
+
+const PAGE_SIZE = 1000;
+
+/** One caller's part of a commit. */
+export interface Write extends DeliveryUpdates {
+  changes?: PersistedChange[];
+  untaken?: IdempotencyRecord[];
+  /** A command of the actor store other than `keep`. */
+  command?: { type: string };
+  /** The machine versions that a `run` command must retain. `undefined` stands for an actor without a version. */
+  usedCharts?: Iterable<number | undefined>;
+  notes?: Partial<HeaderNotes>;
+  /** Corrects an actor's row in the `wakeups` table. */
+  wakeup?: { id: string; time: number | undefined };
+}
+
+/** Everything that the owner keeps in memory, except actors. */
+export interface OwnedState {
+  /** Its maps of actors and idempotency keys are empty. */
+  store: StoreState;
+  notes: HeaderNotes;
+  /** The number of keys in the current generation. */
+  keyCount: number;
+  /** Approximate length of the resident maps as JSON, in characters. */
+  length: number;
+}
+
+const measureEntry = (key: string, value: unknown) =>
+  value === undefined ? 0 : key.length + estimateJsonLength(value);
+
+/** Reads the state of a machine whose lease this process holds. */
+export async function readOwnedState(
+  { database, schema, machine }: Tables,
+  storage: ActorStorage,
+  header: string | null,
+): Promise<OwnedState> {
+  const entries: [string, string, Json][] = [];
+  for (let after: string | undefined = ''; after !== undefined;) {
+    const rows: { key: string; data: string }[] = await database.write(
+      `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND NOT ${IS_KEY_ENTRY}
+       ORDER BY key LIMIT ${PAGE_SIZE}`,
+      [machine, after],
+      BULK_TIMEOUT_MS,
+    );
+    entries.push(...rows.map(parseData<Json>));
+    after = rows[PAGE_SIZE - 1]?.key;
+  }
+  const { state, notes } = decodeState(storage, header, entries);
+  const [keys] = await database.write<{ count: string }>(
+    `SELECT count(*) FROM ${schema}.entries WHERE machine = $1 AND starts_with(data, $2)`,
+    [machine, getDataPrefix(KEY_MAPS[notes.keysSwapped ? 1 : 0])],
+    BULK_TIMEOUT_MS,
+  );
+  const length = entries.reduce((sum, [, key, value]) => sum + measureEntry(key, value), 0);
+  return { store: state, notes, keyCount: Number(keys?.count), length };
+}
+
+/** What `applyWrites` needs besides the state. */
+export interface WriteEnvironment {
+  storage: ActorStorage;
+  cache: ActorCache;
+  /** The stored idempotency keys that requests in progress have looked up. */
+  foundKeys: ReadonlyMap<string, unknown>;
+  log: Log;
+}
+
+/** Applies writes to a copy of the state. Returns that copy, the rows to commit, and the actors' new rows. */
+export function applyWrites(
+  environment: WriteEnvironment,
+  before: OwnedState,
+  writes: readonly Write[],
+  now: number,
+) {
+  const { storage, cache } = environment;
+  const changes: RowChanges = {};
+  const { state, keys } = applyCommands(environment, before.store, writes, now);
+  const next = { ...before, store: state };
+  const setWakeup = (id: string, time: number | undefined) => {
+    if (time === undefined) (changes.deletedWakeups ??= []).push(toRowKey(id));
+    else (changes.wakeups ??= []).push(toWakeupRow(id, time || -state.token));
+  };
+  const rows = new Map<string, StoredRow>();
+  for (const write of writes) {
+    if (write.notes) next.notes = { ...next.notes, ...write.notes };
+    for (const change of write.changes ?? []) {
+      const { id, actor } = change;
+      const time = getWakeTime(actor);
+      if (time !== getWakeTime(cache.get(id))) setWakeup(id, time);
+      rows.set(id, { actor, bytes: addActorRows(storage, change, changes) });
+    }
+    if (write.wakeup) setWakeup(write.wakeup.id, write.wakeup.time);
+  }
+  if (keys.size > 0) addKeyRows(environment, keys, next, changes, now);
+  for (const map of RESIDENT_MAPS) {
+    if (state[map] === before.store[map]) continue;
+    for (const [key, old, value] of state[map].differences(before.store[map] as never)) {
+      next.length += measureEntry(key, value) - measureEntry(key, old);
+      if (value === undefined) (changes.deletedEntries ??= []).push(toEntryKey(map, key));
+      else (changes.entries ??= []).push([toEntryKey(map, key), JSON.stringify([map, key, value])]);
+    }
+  }
+  const members = Object.entries(getHeaderMembers(state));
+  if (
+    next.notes !== before.notes ||
+    members.some(([name, value]) => value !== Reflect.get(before.store, name))
+  ) {
+    changes.header = encodeHeader(storage.store.version, state, next.notes);
+    changes.token = state.token;
+  }
+  if (state.erasure?.keys !== before.store.erasure?.keys) {
+    (changes.deletedEntries ??= []).push(ERASED_KEYS);
+  }
+  return { next, changes, rows };
+}
+
+/** Runs the actor store's commands on a state that contains only the actors that they need. */
+function applyCommands(
+  { storage: { store }, cache, log }: WriteEnvironment,
+  before: StoreState,
+  writes: readonly Write[],
+  now: number,
+) {
+  const moment = { now, version: store.version };
+  const { actors: noActors, keys: noKeys } = before;
+  let state = before;
+  const apply = (command: { type: string }, actors: StoreState['actors']) => {
+    const outcome = store.apply({ ...state, actors }, command, moment);
+    if (outcome.problem !== undefined) log(outcome.problem, 'error');
+    const { keys } = outcome.state as StoreState;
+    state = { ...(outcome.state as StoreState), actors: noActors, keys: noKeys };
+    return keys;
+  };
+  let actors = noActors;
+  const keep: Required<Pick<Write, 'changes' | 'untaken' | 'arrivals' | 'settled'>> = {
+    changes: [],
+    untaken: [],
+    arrivals: [],
+    settled: [],
+  };
+  for (const { command, usedCharts = [], changes, untaken, arrivals, settled } of writes) {
+    if (command) {
+      const users = Array.from(usedCharts, (chart) => ({ chart }) as PersistedActor);
+      apply(
+        command,
+        users.reduce((all, user) => all.set(String(user.chart), user), noActors),
+      );
+    }
+    if (changes) keep.changes.push(...changes);
+    if (untaken) keep.untaken.push(...untaken);
+    if (arrivals) keep.arrivals.push(...arrivals);
+    if (settled) keep.settled.push(...settled);
+  }
+  // The store schedules an erasure for an outbox whose sender is missing. No log retains it here.
+  for (const { id } of keep.settled) actors = actors.set(id, {} as PersistedActor);
+  const untakenIds = keep.untaken.map(({ key }) => (JSON.parse(key) as [string])[0]);
+  for (const id of [...keep.changes.map((change) => change.id), ...untakenIds]) {
+    const actor = cache.get(id);
+    if (actor) actors = actors.set(id, actor);
+  }
+  const command = { type: 'keep', token: state.token, ...keep };
+  const keys = apply(command, actors);
+  if (store.dueAt(state) <= now) state = store.ring(state, moment).state as StoreState;
+  return { state, keys };
+}
+
+/** Adds an actor's row and its history entry. Returns the size of the row's data. */
+function addActorRows(storage: ActorStorage, change: PersistedChange, changes: RowChanges): number {
+  const { id, actor, happened } = change;
+  if (!actor) {
+    (changes.deletedActors ??= []).push(toRowKey(id));
+    return 0;
+  }
+  const row = toActorRow(storage, id, actor);
+  (changes.actors ??= []).push(row);
+  if (storage.history.events > 0 && happened !== undefined) {
+    // JSON escapes the characters that PostgreSQL cannot store.
+    const data = JSON.stringify(storage.encodeHistoryEntry(actor, change));
+    (changes.history ??= []).push([row[0], actor.version, data]);
+  }
+  return Buffer.byteLength(row[5]);
+}
+
+/** Adds new idempotency keys, and updates `next`. Each key also goes where earlier releases find it. */
+function addKeyRows(
+  { foundKeys }: WriteEnvironment,
+  keys: StoreState['keys'],
+  next: OwnedState,
+  changes: RowChanges,
+  now: number,
+): void {
+  const { isIndexed, keysSwapped, keysRotatedAt: [, rotatedAt] = [0, 0] } = next.notes;
+  // Until the keys of an earlier release have been copied, their generations are the only copy.
+  const isFull = isIndexed && next.keyCount >= RECENT_KEYS;
+  if (isFull) {
+    next.notes = { ...next.notes, keysSwapped: !keysSwapped, keysRotatedAt: [rotatedAt, now] };
+    next.keyCount = 0;
+  }
+  const [current, earlier] = next.notes.keysSwapped ? [KEY_MAPS[1], KEY_MAPS[0]] : KEY_MAPS;
+  if (isFull) changes.droppedKeys = getDataPrefix(current);
+  changes.keys = keys.entries().map(([key, digest]) => {
+    const mayExist = foundKeys.has(key);
+    if (!mayExist) next.keyCount++;
+    const row = [...toKeyRow(current, key, digest), toEntryKey(current, key), mayExist] as const;
+    return isIndexed ? [...row] : [...row, toEntryKey(earlier, key)];
+  });
+}

@@ -1,0 +1,313 @@
+import type { Log } from '../../../node/api/log.ts';
+import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
+import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
+import type { ActorStore } from '../../actors/actor-reader.ts';
+import type { ActorRequestHandler } from '../../actors/actor-request-handler.ts';
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import { createNotOwnerError } from '../../actors/errors.ts';
+import { parseHistoryLine } from '../../actors/history/history-store.ts';
+import { measureChange } from '../../actors/host/group-commit.ts';
+import type {
+  ActorSource,
+  HostedActorsState,
+  HostEnvironment,
+} from '../../actors/host/host-environment.ts';
+import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
+import type { ActorGroup } from '../../actors/queries/count-actors.ts';
+import { withTimeout } from '../connection/lane.ts';
+import { readActors, scanActors } from '../tables/actor-table.ts';
+import { readHistory } from '../tables/history-table.ts';
+import { type KeyDigest, readKeys } from '../tables/key-table.ts';
+import type { Lease, Takeover } from '../tables/lease.ts';
+import { toRowKey } from '../tables/rows.ts';
+import type { Tables } from '../tables/schema.ts';
+import { ActorCache } from './actor-cache.ts';
+import { ActorClock } from './actor-clock.ts';
+import { ActorCounts } from './actor-counts.ts';
+import { createBatchReader } from './batch-reader.ts';
+import { Committer, createTakeoverError, type PreparedCommit, toUnavailable } from './committer.ts';
+import { keepLease } from './keep-lease.ts';
+import { Maintenance } from './maintenance.ts';
+import { applyWrites, type OwnedState, readOwnedState, type Write } from './owned-state.ts';
+import { WAKEUP_HORIZON_MS } from './wakeup-poller.ts';
+
+/** How long a request waits for the first count after a takeover. */
+const COUNT_TIMEOUT_MS = 4000;
+
+export interface OwnerOptions {
+  tables: Tables;
+  lease: Lease;
+  storage: ActorStorage;
+  handler: ActorRequestHandler;
+  /** The memory for actors that no request is using, in bytes. */
+  cacheBytes: number;
+  keyRetentionMs: number;
+  log: Log;
+  /** Called when commits start or stop failing. */
+  onProblem(problem: string | undefined): void;
+}
+
+/**
+ * One period during which this process holds a machine's lease. The owner loads actors on demand,
+ * and commits the changed rows before it responds.
+ */
+export class Owner implements ActorStore, ActorSource {
+  readonly options: OwnerOptions;
+  readonly counts: ActorCounts;
+  readonly source: ActorSource = this;
+  /** Set by `run`. */
+  owned!: OwnedState;
+  state!: HostedActorsState;
+  readonly #takeover: Takeover;
+  readonly #clock: ActorClock;
+  readonly #cache: ActorCache;
+  readonly #committer: Committer<Write>;
+  readonly #stopping = new AbortController();
+  readonly #confirm: () => Promise<void>;
+  readonly #readKey: (key: string) => Promise<Map<string, KeyDigest>>;
+  /** The idempotency keys of the requests in progress that no commit has checked yet. */
+  readonly #uncheckedKeys = new Set<string>();
+  /** The stored idempotency keys that requests in progress have looked up. */
+  readonly #foundKeys = new Map<string, KeyDigest>();
+  #maintenance: Maintenance | undefined;
+  #failure: Error | undefined;
+  #hasReportedFull = false;
+
+  constructor(options: OwnerOptions, takeover: Takeover) {
+    const { tables, lease, handler, cacheBytes, onProblem } = options;
+    this.options = options;
+    this.#takeover = takeover;
+    this.#clock = new ActorClock(takeover, JSON.parse(takeover.header ?? '{}').clockOffset);
+    this.counts = new ActorCounts(tables);
+    this.#cache = new ActorCache(
+      cacheBytes,
+      (ids) => this.#read(() => readActors(tables, ids)),
+      (id, actor) => {
+        // The `wakeups` table doesn't hold the timers of an actor with running side effects.
+        const keepsUntil = actor?.dueAt === 0 ? Infinity : this.now() + WAKEUP_HORIZON_MS;
+        if (!this.signal.aborted) handler.session?.host.evict(id, keepsUntil);
+      },
+    );
+    this.#committer = new Committer<Write>(lease, takeover.seq, {
+      prepare: (writes) => this.#prepare(writes),
+      hasKey: (write, keys) => listKeys(write).some((key) => keys.has(toRowKey(key))),
+      onProblem,
+    });
+    this.#readKey = createBatchReader((keys) => this.#read(() => readKeys(tables, keys)));
+    this.#confirm = createBatchReader(async () => {
+      const { seq } = this;
+      const current = await this.#read(() => lease.read(tables.database.read));
+      if (current.holder === tables.processId && current.seq >= seq) return;
+      throw this.#fail(createTakeoverError());
+    });
+  }
+
+  /** Aborted when this process stops being the owner. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  get seq(): number {
+    return this.#committer.seq;
+  }
+
+  /** Why commits currently fail, if they do. */
+  get problem(): string | undefined {
+    return this.#committer.problem;
+  }
+
+  get version(): number {
+    return this.options.storage.store.version;
+  }
+
+  /** The approximate size of the state, once the actors have been counted. */
+  get length(): number | undefined {
+    const { bytes } = this.counts;
+    return bytes === undefined ? undefined : bytes + this.owned.length;
+  }
+
+  get isFull(): boolean {
+    return (this.length ?? 0) >= this.options.storage.maxStateLength;
+  }
+
+  get fullMessage(): string | undefined {
+    if (!this.isFull) return undefined;
+    return `The state has reached its limit of ${this.options.storage.maxStateLength / 1e6} MB, so new actors are rejected. Delete actors, or raise --max-state.`;
+  }
+
+  now(): number {
+    return this.#clock.now();
+  }
+
+  /**
+   * Runs the actors until `stop` is called.
+   *
+   * @throws Error if another process took over, or if this one can no longer tell. Its state may then be out of date.
+   */
+  async run(onReady: () => void): Promise<void> {
+    const { tables, lease, storage, handler } = this.options;
+    const fail = (error: Error) => void this.#fail(error);
+    const renewing = keepLease(lease, tables.processId, this.#clock, this.signal, () =>
+      this.#storeClockOffset(),
+    ).catch(fail);
+    let committing: Promise<void> | undefined;
+    try {
+      this.#setState(await readOwnedState(tables, storage, this.#takeover.header));
+      committing = this.#committer.run().catch(fail);
+      await this.#claim();
+      if (!this.signal.aborted) {
+        handler.setStore(this);
+        const { host } = handler.startActors(this, this.state.token, this.#keep);
+        this.#maintenance = new Maintenance(this, host);
+        onReady();
+      }
+    } catch (error) {
+      fail(error as Error);
+    }
+    await committing;
+    handler.stopActors();
+    handler.setStore(undefined);
+    await renewing;
+    if (this.#failure) throw this.#failure;
+  }
+
+  /** Makes `run` return after the current commit. */
+  stop(): void {
+    this.#stopping.abort();
+    this.#committer.stop();
+  }
+
+  submit(write: Write, length?: number): Promise<void> {
+    return this.#committer.submit(write, length);
+  }
+
+  hold<T>(ids: readonly string[], work: () => Promise<T>): Promise<T> {
+    return this.#cache.hold(ids, work);
+  }
+
+  /**
+   * Most keys are new, so the command runs first, and its commit fails if the key is stored. The key
+   * is looked up only if the command commits nothing.
+   */
+  async deduplicate<T>(key: string, run: () => Promise<T>): Promise<T> {
+    this.#uncheckedKeys.add(key);
+    const attempt = run();
+    const error = await attempt.then(ignore, (thrown: unknown) => thrown);
+    const isChecked = !this.#uncheckedKeys.delete(key);
+    // After a timeout, the outcome must stay unknown.
+    if (isChecked || isRpcError(error, 'timeout')) return attempt;
+    const digest = (await this.#readKey(key)).get(key);
+    if (digest === undefined) return attempt;
+    this.#foundKeys.set(key, digest);
+    return run().finally(() => this.#foundKeys.delete(key));
+  }
+
+  /** Without this check, a paused owner would return stale data. */
+  async latest(): Promise<HostedActorsState> {
+    await this.#confirm();
+    return this.state;
+  }
+
+  async commit(type: 'keep' | 'forget', fields?: object): Promise<void> {
+    if (type === 'keep') return this.submit({ ...fields }, estimateJsonLength(fields));
+    await this.submit({ command: { type } });
+    await this.#maintenance?.eraseKeysNow().catch(rethrowAsUnavailable);
+  }
+
+  async *list(after: string | undefined, conditions: ActorConditions, pageSize: number) {
+    try {
+      yield* scanActors(this.options.tables, after, conditions, pageSize);
+    } catch (error) {
+      rethrowAsUnavailable(error as Error);
+    }
+  }
+
+  async count(): Promise<ActorGroup[]> {
+    await withTimeout(this.#maintenance?.counted ?? Promise.resolve(), COUNT_TIMEOUT_MS).catch(
+      ignore,
+    );
+    if (this.counts.bytes !== undefined) return this.counts.groups;
+    const text = 'The new owner is still counting the actors. Try again later.';
+    throw new RpcError('temporarily-unavailable', text);
+  }
+
+  async readHistory(id: string, limit: number) {
+    const lines = await this.#read(() => readHistory(this.options.tables, id, limit));
+    return lines.flatMap(parseHistoryLine);
+  }
+
+  readonly #keep: HostEnvironment['keep'] = (change, record, updates) => {
+    if (!change && !record && !updates) return this.#confirm();
+    const length = change ? measureChange(change, (id) => this.#cache.get(id)) : 0;
+    return this.submit(
+      { changes: change ? [change] : [], untaken: record ? [record] : [], ...updates },
+      length,
+    );
+  };
+
+  /** Gets a fencing token, and registers the machine version before any actor runs on it. */
+  async #claim(): Promise<void> {
+    const { tables, storage } = this.options;
+    const { store, notes } = this.owned;
+    const command = { type: 'claim', node: tables.processId };
+    const migratedTo = notes.migratedTo === storage.migrationKey ? notes.migratedTo : undefined;
+    // No version is discarded until `Maintenance` has found out which ones the actors use.
+    const usedCharts = Object.keys(store.charts?.all ?? {}).map(Number);
+    const run = { type: 'run', token: store.token + 1, ...storage.machineVersion };
+    await this.submit({ command, notes: { migratedTo, clockOffset: this.#clock.offset } });
+    await this.submit({ command: run, usedCharts });
+  }
+
+  #storeClockOffset(): void {
+    const clockOffset = this.#clock.offset;
+    if (this.#maintenance && clockOffset !== this.owned.notes.clockOffset)
+      this.submit({ notes: { clockOffset } }).catch(ignore); // The next renewal tries again.
+  }
+
+  #prepare(writes: Write[]): PreparedCommit {
+    const { storage, handler, log } = this.options;
+    const [cache, clock] = [this.#cache, this.now()];
+    const environment = { storage, cache, foundKeys: this.#foundKeys, log };
+    const { next, changes, rows } = applyWrites(environment, this.owned, writes, clock);
+    const finish = (seq: number) => {
+      this.#setState(next);
+      for (const [id, row] of rows) {
+        this.counts.update(seq, id, cache.getRow(id), row);
+        cache.setRow(id, row);
+      }
+      for (const write of writes) {
+        for (const key of listKeys(write)) this.#uncheckedKeys.delete(key);
+        handler.publish(write.changes ?? [], write);
+      }
+      this.#maintenance?.addHistory(changes.history);
+      if (this.isFull && !this.#hasReportedFull) log(this.fullMessage as string, 'error');
+      this.#hasReportedFull = this.isFull;
+    };
+    return { changes, clock, finish };
+  }
+
+  #setState(owned: OwnedState): void {
+    this.owned = owned;
+    this.state = { ...owned.store, actors: this.#cache, keys: this.#foundKeys };
+  }
+
+  async #read<T>(read: () => Promise<T>): Promise<T> {
+    if (this.signal.aborted) throw createNotOwnerError();
+    return read().catch(rethrowAsUnavailable);
+  }
+
+  #fail(error: Error): Error {
+    if (!this.signal.aborted) this.#failure = error;
+    this.stop();
+    return error;
+  }
+}
+
+const listKeys = ({ changes = [], untaken = [] }: Write) =>
+  [...changes, ...untaken].flatMap(({ key }) => key ?? []);
+
+function rethrowAsUnavailable(error: Error): never {
+  throw toUnavailable(error);
+}
+
+function ignore(): undefined {}

@@ -1,0 +1,108 @@
+import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
+import type { ActorGroup } from '../../actors/queries/count-actors.ts';
+import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
+import { BULK_TIMEOUT_MS } from '../connection/database.ts';
+import type { SqlValue } from '../connection/statement.ts';
+import { parseData, toJsonb, toRowKey } from './rows.ts';
+import type { Tables } from './schema.ts';
+
+/** A page ends after this many actors or bytes. */
+const PAGE_SIZE = 500;
+const PAGE_BYTES = 4_000_000;
+
+/** Time limit for finding one page. It is shorter than the time limit for a request. */
+const PAGE_TIMEOUT_MS = 8000;
+
+export type ActorPage = [id: string, actor: PersistedActor][];
+
+/** Reads actors by ID. The last member of each result is the size of the row's data. */
+export async function readActors({ database, schema, machine }: Tables, ids: readonly string[]) {
+  const rows = await database.read<{ data: string }>(
+    `SELECT data FROM ${schema}.actors WHERE machine = $1 AND id = ANY ($2)`,
+    [machine, ids.map(toRowKey)],
+    PAGE_TIMEOUT_MS,
+  );
+  return rows.map((row) => {
+    const [, id, actor] = parseData<PersistedActor>(row);
+    return [id, actor, Buffer.byteLength(row.data)] as const;
+  });
+}
+
+/** Yields the actors after an ID in the table's order. It omits only actors that fail a condition. */
+export async function* scanActors(
+  tables: Tables,
+  after?: string,
+  conditions: ActorConditions = {},
+  pageSize = PAGE_SIZE,
+): AsyncGenerator<ActorPage> {
+  const { database, schema, machine } = tables;
+  const values: SqlValue[] = [machine, after === undefined ? '' : toRowKey(after)];
+  const filter = buildFilter(tables, conditions, (value) => `$${values.push(value)}`);
+  for (;;) {
+    const rows = await database.scan<{ id: string; data: string; found: number }>(
+      `SELECT id, data, found FROM (
+         SELECT *, count(*) OVER () AS found, sum(size) OVER (ORDER BY id) - size AS start FROM (
+           SELECT id, data, octet_length(data) AS size FROM ${schema}.actors
+           WHERE machine = $1 AND id > $2 AND ${filter} ORDER BY id LIMIT ${pageSize}
+         ) AS matches
+       ) AS measured WHERE start < ${PAGE_BYTES} ORDER BY id`,
+      values,
+      PAGE_TIMEOUT_MS,
+    );
+    yield rows.map((row) => parseData<PersistedActor>(row).slice(1) as ActorPage[number]);
+    const last = rows.at(-1);
+    if (!last || (Number(last.found) === rows.length && rows.length < pageSize)) return;
+    values[1] = last.id;
+  }
+}
+
+function buildFilter(
+  { schema }: Tables,
+  { status, state, tagged, context = [] }: ActorConditions,
+  bind: (value: SqlValue) => string,
+): string {
+  const toText = (text: string) => JSON.parse(toJsonb(text)) as string;
+  const getChild = (path: readonly string[], depth: number) =>
+    `(value #> ${bind(path.slice(0, depth).map(toText))}::text[])`;
+  // For a string, `?` compares the string itself.
+  const hasKey = (path: readonly string[], depth: number) =>
+    `${getChild(path, depth)} ? ${bind(toText(path[depth] ?? ''))}`;
+  const parts = ['true'];
+  if (status === 'stuck') {
+    parts.push(`id IN (SELECT id FROM ${schema}.wakeups WHERE machine = $1 AND wake_at <= 0)`);
+  } else if (status !== undefined) parts.push(`status = ${bind(status)}`);
+  if (state) parts.push(hasKey(state, state.length - 1));
+  if (tagged) {
+    // A stored value can lack levels that a later version of the machine added.
+    const alternatives = tagged.map(({ path, choices }) =>
+      choices
+        .map((depth) => `coalesce(${hasKey(path, depth)} OR ${getChild(path, depth)} = '{}', true)`)
+        .join(' AND '),
+    );
+    parts.push(`(${['false', ...alternatives.map((text) => text || 'true')].join(' OR ')})`);
+  }
+  for (const { names, values } of context) {
+    const steps = names.map((name) => `.${toJsonb(name)}.**`).join('');
+    const test = values.map((value) => `@ == ${toJsonb(value)}`).join(' || ');
+    parts.push(`context @? ${bind(`lax $.**${steps} ? (${test})`)}`);
+  }
+  return parts.join(' AND ');
+}
+
+/** Counts the actors by status and state. `seq` identifies the last write that the counts include. */
+export async function summarizeActors({ database, schema, machine }: Tables) {
+  const rows = await database.scan<Record<'seq' | 'status' | 'value' | 'count' | 'bytes', string>>(
+    `SELECT seq, status, value::text, count, bytes FROM ${schema}.machines LEFT JOIN (
+       SELECT status, value, count(*), sum(octet_length(data)) AS bytes
+       FROM ${schema}.actors WHERE machine = $1 GROUP BY status, value
+     ) AS groups ON true WHERE machine = $1`,
+    [machine],
+    BULK_TIMEOUT_MS,
+  );
+  const groups = rows.flatMap(({ status, value, count, bytes }) => {
+    if (status === null) return [];
+    const group = { status, value: JSON.parse(value) as ActorGroup['value'] };
+    return [{ ...group, count: Number(count), bytes: Number(bytes) }];
+  });
+  return { seq: Number(rows[0]?.seq), groups };
+}

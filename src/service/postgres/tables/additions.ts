@@ -1,0 +1,122 @@
+import { LOCK_TIMEOUT_MS } from '../connection/statement.ts';
+
+/** How long a commit waits for a row that another session has locked. Only that row's write fails. */
+const ROW_LOCK_TIMEOUT_MS = 100;
+
+/**
+ * Returns the SQL for additions 1, which is recorded in `schema_additions`. It only creates new
+ * objects, so it is instant, and processes that know only `schema_versions` keep working. The
+ * indexes are partial so that a plan cached for an empty table never prefers them to a primary key.
+ */
+export const buildAdditions = (schema: string) => `
+CREATE TABLE ${schema}.wakeups (
+  machine text,
+  id text COLLATE "C",
+  wake_at float8,
+  original_id text,
+  PRIMARY KEY (machine, id)
+);
+CREATE TABLE ${schema}.idempotency_keys (
+  machine text,
+  key text COLLATE "C",
+  id text COLLATE "C" NOT NULL,
+  data text NOT NULL,
+  created_at float8,
+  orphaned_at float8,
+  PRIMARY KEY (machine, key)
+);
+CREATE INDEX ON ${schema}.wakeups (machine, wake_at, id) WHERE wake_at IS NOT NULL;
+CREATE INDEX ON ${schema}.idempotency_keys (machine, created_at) WHERE created_at IS NOT NULL;
+${buildWriteFunction(schema)}
+CREATE TABLE ${schema}.schema_additions (version int PRIMARY KEY);
+INSERT INTO ${schema}.schema_additions VALUES (1);`;
+
+/**
+ * Returns the function that commits `RowChanges`. See `WriteResult` for its result.
+ *
+ * The server caches a function's plans, even behind PgBouncer. The function returns errors instead
+ * of raising them, which keeps the statement, and the users' data in it, out of the server's log.
+ * It updates the lease last, so that a write that waits for a lock never blocks a takeover.
+ */
+const buildWriteFunction = (schema: string) => `
+CREATE FUNCTION ${schema}.write_changes(
+  p_machine text, p_owner text, p_seq bigint, p_lease_until timestamptz, p_clock float8, changes jsonb
+) RETURNS text LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS $function$
+DECLARE
+  stage text := 'tables';
+  duplicates json;
+  name text;
+BEGIN
+  LOCK TABLE ${schema}.actors, ${schema}.entries, ${schema}.history, ${schema}.wakeups,
+    ${schema}.idempotency_keys IN ROW EXCLUSIVE MODE;
+  PERFORM FROM ${schema}.machines WHERE machine = p_machine AND owner = p_owner AND seq = p_seq;
+  IF NOT FOUND THEN RETURN '{"stage":"fenced"}'; END IF;
+  stage := 'rows';
+  PERFORM set_config('lock_timeout', '${ROW_LOCK_TIMEOUT_MS}', true);
+  IF changes ? 'keys' THEN
+    SELECT json_agg(item->>0) INTO duplicates FROM jsonb_array_elements(changes->'keys') AS item
+    WHERE item->>4 = 'false' AND coalesce(
+      (SELECT true FROM ${schema}.idempotency_keys WHERE machine = p_machine AND key = item->>0),
+      CASE WHEN item->>5 IS NOT NULL THEN coalesce(
+        (SELECT true FROM ${schema}.entries WHERE machine = p_machine AND key = item->>3),
+        (SELECT true FROM ${schema}.entries WHERE machine = p_machine AND key = item->>5)) END);
+    IF duplicates IS NOT NULL THEN RETURN json_build_object('duplicates', duplicates); END IF;
+    IF changes ? 'droppedKeys' THEN
+      DELETE FROM ${schema}.entries WHERE machine = p_machine AND starts_with(data, changes->>'droppedKeys');
+    END IF;
+    INSERT INTO ${schema}.idempotency_keys SELECT p_machine, item->>0, item->>1, item->>2, p_clock
+    FROM jsonb_array_elements(changes->'keys') AS item
+    ON CONFLICT (machine, key) DO UPDATE SET (data, created_at, orphaned_at) = (excluded.data, p_clock, NULL);
+    INSERT INTO ${schema}.entries SELECT p_machine, item->>3, item->>2
+    FROM jsonb_array_elements(changes->'keys') AS item
+    ON CONFLICT (machine, key) DO UPDATE SET data = excluded.data;
+  END IF;
+  IF changes ? 'deletedActors' THEN
+    FOR name IN SELECT jsonb_array_elements_text(changes->'deletedActors') LOOP
+      DELETE FROM ${schema}.actors WHERE machine = p_machine AND id = name;
+      DELETE FROM ${schema}.history WHERE machine = p_machine AND id = name;
+    END LOOP;
+  END IF;
+  IF changes ? 'deletedEntries' THEN
+    FOR name IN SELECT jsonb_array_elements_text(changes->'deletedEntries') LOOP
+      DELETE FROM ${schema}.entries WHERE machine = p_machine AND key = name;
+    END LOOP;
+  END IF;
+  IF changes ? 'deletedWakeups' THEN
+    FOR name IN SELECT jsonb_array_elements_text(changes->'deletedWakeups') LOOP
+      DELETE FROM ${schema}.wakeups WHERE machine = p_machine AND id = name;
+    END LOOP;
+  END IF;
+  IF changes ? 'actors' THEN
+    INSERT INTO ${schema}.actors
+    SELECT p_machine, item->>0, item->>1, item->2, item->3, to_timestamp((item->>4)::float8 / 1000), item->>5
+    FROM jsonb_array_elements(changes->'actors') AS item
+    ON CONFLICT (machine, id) DO UPDATE SET (status, value, context, changed_at, data) =
+      (excluded.status, excluded.value, excluded.context, excluded.changed_at, excluded.data);
+  END IF;
+  IF changes ? 'entries' THEN
+    INSERT INTO ${schema}.entries SELECT p_machine, item->>0, item->>1
+    FROM jsonb_array_elements(changes->'entries') AS item
+    ON CONFLICT (machine, key) DO UPDATE SET data = excluded.data;
+  END IF;
+  IF changes ? 'wakeups' THEN
+    INSERT INTO ${schema}.wakeups SELECT p_machine, item->>0, (item->>1)::float8, item->>2
+    FROM jsonb_array_elements(changes->'wakeups') AS item
+    ON CONFLICT (machine, id) DO UPDATE SET wake_at = excluded.wake_at;
+  END IF;
+  IF changes ? 'history' THEN
+    INSERT INTO ${schema}.history SELECT p_machine, item->>0, (item->>1)::bigint, p_seq + 1, item->>2
+    FROM jsonb_array_elements(changes->'history') AS item ON CONFLICT DO NOTHING;
+  END IF;
+  stage := 'lease';
+  PERFORM set_config('lock_timeout', '${LOCK_TIMEOUT_MS}', true);
+  UPDATE ${schema}.machines SET seq = seq + 1, lease_until = p_lease_until, clock = p_clock,
+    token = coalesce((changes->>'token')::bigint, token), header = coalesce(changes->>'header', header)
+  WHERE machine = p_machine AND owner = p_owner AND seq = p_seq;
+  IF FOUND AND NOT changes ? 'isProbe' THEN RETURN '{}'; END IF;
+  stage := CASE WHEN FOUND THEN 'probed' ELSE 'fenced' END;
+  RAISE EXCEPTION 'rolled back';
+EXCEPTION WHEN OTHERS OR query_canceled THEN
+  RETURN json_build_object('stage', stage, 'code', SQLSTATE, 'message', SQLERRM);
+END $function$;`;

@@ -1,0 +1,113 @@
+import { BULK_TIMEOUT_MS } from '../connection/database.ts';
+import { KEY_MAPS, parseData, toEntryKey, toJsonb, toKeyRow, toRowKey } from './rows.ts';
+import type { Tables } from './schema.ts';
+
+/** Rows per statement when keys are imported, expired, or erased. */
+const PAGE_SIZE = 5000;
+
+export type KeyDigest = string | true;
+
+/** Matches the `data` of a retried event that no transition handled. Any other record replaces it. */
+const UNHANDLED_DATA = `'"![0-9.]+ [^"]+"]$'`;
+
+const getEntryKeys = (keys: readonly string[]) =>
+  keys.flatMap((key) => KEY_MAPS.map((map) => toEntryKey(map, key)));
+
+/** Returns the digests of the keys that are stored, including the keys that an earlier release wrote. */
+export async function readKeys({ database, schema, machine }: Tables, keys: readonly string[]) {
+  const rows = await database.read<{ data: string }>(
+    `SELECT data FROM (
+       SELECT data FROM ${schema}.idempotency_keys WHERE machine = $1 AND key = ANY ($2)
+       UNION ALL SELECT data FROM ${schema}.entries WHERE machine = $1 AND key = ANY ($3)
+     ) AS found ORDER BY data ~ ${UNHANDLED_DATA} DESC, substring(data from '"!(.*)')`,
+    [machine, keys.map(toRowKey), getEntryKeys(keys)],
+  );
+  return new Map(rows.map((row) => parseData<KeyDigest>(row).slice(1) as [string, KeyDigest]));
+}
+
+/** Copies the keys that an earlier release wrote. `erased` holds its keys of deleted actors. */
+export async function* importKeys(tables: Tables, erased: Record<string, KeyDigest>, now: number) {
+  const { database, schema, machine } = tables;
+  const insert = (keys: [string, KeyDigest][], orphanedAt: number | null) =>
+    database.scan(
+      `INSERT INTO ${schema}.idempotency_keys AS stored
+       SELECT DISTINCT ON (item->>0) $1::text, item->>0, item->>1, item->>2, $3::float8, $4::float8
+       FROM jsonb_array_elements($2) AS item ORDER BY item->>0, item->>2 ~ ${UNHANDLED_DATA}
+       ON CONFLICT (machine, key) DO UPDATE SET (data, created_at) = (excluded.data, excluded.created_at)
+       WHERE stored.data ~ ${UNHANDLED_DATA}`,
+      [machine, toJsonb(keys.map((entry) => toKeyRow('keys', ...entry))), now, orphanedAt],
+      BULK_TIMEOUT_MS,
+    );
+  const erasedKeys = Object.entries(erased);
+  while (erasedKeys.length > 0) yield await insert(erasedKeys.splice(0, PAGE_SIZE), 0);
+  for (let after: string | undefined = ''; after !== undefined;) {
+    const rows: { key: string; data: string }[] = await database.scan(
+      `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND ${IS_KEY_ENTRY}
+       ORDER BY key LIMIT ${PAGE_SIZE}`,
+      [machine, after],
+      BULK_TIMEOUT_MS,
+    );
+    const keys = rows.map((row) => parseData<KeyDigest>(row).slice(1) as [string, KeyDigest]);
+    yield await insert(keys, null);
+    after = rows[PAGE_SIZE - 1]?.key;
+  }
+}
+
+/** Selects the rows of `entries` that hold an idempotency key. */
+export const IS_KEY_ENTRY = `(starts_with(data, '["keys",') OR starts_with(data, '["earlierKeys",'))`;
+
+/** Deletes the keys that were written before a time. It yields after each statement. */
+export async function* expireKeys({ database, schema, machine }: Tables, before: number) {
+  const table = `${schema}.idempotency_keys`;
+  for (let count = PAGE_SIZE; count === PAGE_SIZE; yield) {
+    const deleted = await database.scan(
+      `DELETE FROM ${table} WHERE ctid = ANY (ARRAY(
+         SELECT ctid FROM ${table} WHERE machine = $1 AND created_at < $2
+         ORDER BY created_at LIMIT ${PAGE_SIZE} FOR UPDATE SKIP LOCKED
+       )) RETURNING true`,
+      [machine, before],
+      BULK_TIMEOUT_MS,
+    );
+    count = deleted.length;
+  }
+}
+
+/**
+ * Runs one erasure pass, and yields after each page. A pass marks the keys of deleted actors, which
+ * still deduplicate retries, and deletes the keys that an earlier pass marked.
+ *
+ * @param passAt identifies the pass, so that repeating it has no further effect
+ * @param isFinal whether to delete unmarked keys too
+ */
+export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolean) {
+  const { database, schema, machine } = tables;
+  const table = `${schema}.idempotency_keys`;
+  const isOrphan = `(SELECT true FROM ${schema}.actors WHERE machine = $1 AND id = stored.id) IS NULL`;
+  for (let after: string | null = ''; after !== null; yield) {
+    const [page]: { last: string | null; erasable: string }[] = await database.scan(
+      `WITH page AS MATERIALIZED (
+         SELECT ctid AS row_id, key, data, orphaned_at, ${isOrphan} AS is_orphan FROM ${table} AS stored
+         WHERE machine = $1 AND key > $2 ORDER BY key LIMIT ${PAGE_SIZE}
+       ), marked AS (
+         UPDATE ${table} SET orphaned_at = CASE WHEN orphaned_at IS NULL THEN $3::float8 END
+         WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_orphan = (orphaned_at IS NULL)))
+       )
+       SELECT max(key) AS last,
+         coalesce(json_agg(data) FILTER (WHERE is_orphan AND ($4 OR orphaned_at < $3)), '[]')::text AS erasable
+       FROM page`,
+      [machine, after, passAt, isFinal],
+      BULK_TIMEOUT_MS,
+    );
+    after = page?.last ?? null;
+    const keys = (JSON.parse(page?.erasable ?? '[]') as string[]).map(
+      (data) => parseData({ data })[1],
+    );
+    if (keys.length === 0) continue;
+    await database.scan(
+      `DELETE FROM ${table} AS stored WHERE machine = $1 AND key = ANY ($2) AND ${isOrphan};
+       DELETE FROM ${schema}.entries WHERE machine = $1 AND key = ANY ($3)`,
+      [machine, keys.map(toRowKey), getEntryKeys(keys)],
+      BULK_TIMEOUT_MS,
+    );
+  }
+}

@@ -1,0 +1,180 @@
+import { type DatabaseError, LOCK_TIMEOUT } from '../connection/database-error.ts';
+import { TIMEOUT_MS } from '../connection/database.ts';
+import { type RowChanges, toJsonb } from './rows.ts';
+import { checkSchemaVersion, type Tables } from './schema.ts';
+
+/** A write gets one more millisecond before it times out for this many characters. */
+const CHARACTERS_PER_MS = 1000;
+
+/** Additional time for a write that deletes a generation of idempotency keys. */
+const KEY_ROTATION_MS = 10_000;
+
+const NOW_MS = `extract(epoch FROM clock_timestamp())::float8 * 1000`;
+
+/** Makes the current transaction durable even if the role or the server is configured for asynchronous commit. */
+export const REQUIRE_FLUSH = `CASE current_setting('synchronous_commit')
+  WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`;
+
+export const getLeaseEnd = (durationMs: number) =>
+  `clock_timestamp() + interval '${durationMs} ms'`;
+
+/** The contents of a machine's row. */
+export interface LeaseState {
+  /** The process that took the lease last, or an empty string if it released the lease. */
+  holder: string;
+  /** The holder, or an empty string if the lease has expired. */
+  owner: string;
+  /** Increases with every write and every takeover. */
+  seq: number;
+  /** The fencing token of the owner's actor host. */
+  token: number;
+}
+
+/** What a process learns when it takes the lease. Times are in milliseconds since the Unix epoch. */
+export interface Takeover {
+  seq: number;
+  header: string | null;
+  /** The latest known time of the actors' clock. */
+  clock: number;
+  serverTime: number;
+}
+
+/** The result of the `write_changes` function. If any member is set, nothing was written. */
+export interface WriteResult {
+  /** Where the function stopped. `fenced` and `probed` are not errors. */
+  stage?: 'tables' | 'rows' | 'lease' | 'fenced' | 'probed';
+  code?: string;
+  message?: string;
+  /** The row keys of idempotency keys that are already stored. */
+  duplicates?: string[];
+}
+
+/** The statements that use a machine's row, which holds the lease and fences writes. */
+export class Lease {
+  /** How long the lease lasts after its last renewal. */
+  readonly durationMs: number;
+  readonly #tables: Tables;
+  readonly #machines: string;
+  readonly #end: string;
+
+  constructor(tables: Tables, durationMs: number) {
+    this.durationMs = durationMs;
+    this.#tables = tables;
+    this.#machines = `${tables.schema}.machines`;
+    this.#end = getLeaseEnd(durationMs);
+  }
+
+  async register(): Promise<void> {
+    await this.#query(
+      `INSERT INTO ${this.#machines} (machine)
+       SELECT $1::text WHERE NOT EXISTS (SELECT FROM ${this.#machines} WHERE machine = $1)
+       ON CONFLICT DO NOTHING`,
+    );
+  }
+
+  async read(query = this.#tables.database.control): Promise<LeaseState> {
+    const { machine } = this.#tables;
+    const [row] = await query<LeaseState>(
+      `SELECT owner AS holder, seq, token,
+         CASE WHEN lease_until > clock_timestamp() THEN owner ELSE '' END AS owner
+       FROM ${this.#machines} WHERE machine = $1`,
+      [machine],
+    );
+    if (!row) throw new Error(`The row of "${machine}" in ${this.#machines} is missing`);
+    return { ...row, seq: Number(row.seq), token: Number(row.token) };
+  }
+
+  /**
+   * Takes the lease unless another process holds it. Advancing `seq` by two also fences a delayed write from this
+   * process, and keeps that write from appearing to have committed.
+   */
+  async acquire(): Promise<Takeover | undefined> {
+    await checkSchemaVersion(this.#tables.database.control, this.#tables.schema);
+    const row = await this.#update<Takeover>(
+      `owner = $2, seq = seq + 2, lease_until = ${this.#end}`,
+      `(owner = $2 OR lease_until <= clock_timestamp())`,
+      `seq, header, clock, ${NOW_MS} AS "serverTime"`,
+    );
+    if (!row) return undefined;
+    const { seq, header, clock, serverTime } = row;
+    return { seq: Number(seq), header, clock: Number(clock), serverTime: Number(serverTime) };
+  }
+
+  /** @throws DatabaseError if the row cannot be written at the moment */
+  async probe(): Promise<void> {
+    await this.#update('seq = seq', 'true', 'seq');
+  }
+
+  /** Extends the lease. Returns the server's time, or `undefined` if another process took over. */
+  async renew(clock: number): Promise<number | undefined> {
+    const row = await this.#query<{ now: number }>(
+      `UPDATE ${this.#machines} SET lease_until = ${this.#end}, clock = greatest(clock, $3)
+       WHERE machine = $1 AND owner = $2 RETURNING ${NOW_MS} AS now`,
+      clock,
+    );
+    return row && Number(row.now);
+  }
+
+  async release(): Promise<void> {
+    await this.#query(
+      `UPDATE ${this.#machines} SET owner = '', lease_until = '-infinity' WHERE machine = $1 AND owner = $2`,
+    );
+  }
+
+  /**
+   * Commits changes, advances the sequence number from `seq` to `seq + 1`, and extends the lease.
+   * This fails unless this process is the owner and nothing was written since `seq`.
+   */
+  async write(seq: number, clock: number, changes: RowChanges): Promise<WriteResult> {
+    const { database, schema, machine, processId } = this.#tables;
+    const json = toJsonb(changes);
+    const [row] = await database.write<{ result: string }>(
+      `SELECT ${REQUIRE_FLUSH}, ${schema}.write_changes($1, $2, $3, ${this.#end}, $4, $5) AS result`,
+      [machine, processId, seq, clock, json],
+      TIMEOUT_MS + json.length / CHARACTERS_PER_MS + (changes.droppedKeys ? KEY_ROTATION_MS : 0),
+    );
+    return JSON.parse(row?.result as string) as WriteResult;
+  }
+
+  /**
+   * Fences a write at `seq` whose response was lost. Repeating this has no further effect. Because
+   * it is a write, it also waits for synchronous replicas.
+   *
+   * @returns `seq + 3` if the write committed, `seq + 2` if it didn't, or `undefined` if another process took over
+   */
+  async settle(seq: number): Promise<number | undefined> {
+    const row = await this.#query<{ seq: string }>(
+      `UPDATE ${this.#machines} SET seq = CASE WHEN seq - $3 < 2 THEN seq + 2 ELSE seq END
+       WHERE machine = $1 AND owner = $2 AND seq - $3 BETWEEN 0 AND 3 RETURNING seq, ${REQUIRE_FLUSH}`,
+      seq,
+    );
+    return row && Number(row.seq);
+  }
+
+  /**
+   * Updates the row. If the row is locked, ends a session that has locked it and has long been
+   * waiting for its client, as happens when a process of an earlier release vanishes during a write.
+   */
+  async #update<Row>(assignments: string, condition: string, columns: string) {
+    try {
+      return await this.#query<Row>(
+        `UPDATE ${this.#machines} SET ${assignments} WHERE machine = $1 AND ${condition}
+         RETURNING ${columns}, ${REQUIRE_FLUSH}`,
+      );
+    } catch (error) {
+      if ((error as DatabaseError).code !== LOCK_TIMEOUT) throw error;
+      await this.#query(
+        `SELECT pg_terminate_backend(pid) FROM pg_stat_activity, ${this.#machines} AS lease
+         WHERE lease.machine = $1 AND backend_xid = lease.xmax AND state = 'active'
+           AND wait_event = 'ClientRead' AND query_start < now() - interval '${this.durationMs} ms'`,
+      ).catch(() => {}); // This requires the same role as that session.
+      throw error;
+    }
+  }
+
+  /** `$1` is the machine, and `$2` is this process. */
+  async #query<Row>(text: string, ...values: number[]): Promise<Row | undefined> {
+    const { database, machine, processId } = this.#tables;
+    return (await database.control<Row>(text, [machine, processId, ...values]))[0];
+  }
+}

@@ -1,0 +1,158 @@
+import { createHash } from 'node:crypto';
+import type { Json } from '../../../node/wire/json-value.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import type { ActorsState } from '../../actors/store/actors.ts';
+import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
+
+/*
+ * Converts between the actor store's state and table rows. Each entry of a map is one row, whose `data` column holds
+ * `[map, key, value]` as JSON. The remaining members of the state form the header in the `machines` table.
+ */
+
+export type StoreState = ActorsState<PersistedActor>;
+
+/** The maps that the owner keeps in memory. Their rows are in the `entries` table. */
+export const RESIDENT_MAPS = ['sent', 'arrived', 'earlierArrived', 'traffic'] as const;
+
+/**
+ * The two generations of recent idempotency keys in the `entries` table, which is the only place
+ * where earlier releases look for keys.
+ */
+export const KEY_MAPS = ['keys', 'earlierKeys'] as const;
+
+/** The row in which earlier releases keep `erasure.keys`. */
+export const ERASED_KEYS = 'erasedKeys';
+
+/** A longer key could exceed PostgreSQL's size limit for index entries. */
+const MAX_KEY_LENGTH = 400;
+
+/**
+ * The part of the header that isn't store state. Earlier releases keep only `keysSwapped`, so the
+ * other members are absent after one of them was the owner.
+ */
+export interface HeaderNotes {
+  /**
+   * Whether the rows named `earlierKeys` are the current generation. The generations swap names
+   * when the current one is full, so that its rows are not rewritten.
+   */
+  keysSwapped: boolean;
+  /** When the earlier and the current generation began. */
+  keysRotatedAt?: [earlier: number, current: number];
+  /** Whether the `wakeups` and `idempotency_keys` tables are complete. */
+  isIndexed?: boolean;
+  /** The machine version against which every actor has been checked. */
+  migratedTo?: string | undefined;
+  /** The `doneAt` of the latest erasure that has been applied to the idempotency keys. */
+  erasedAt?: number;
+  /** How far the actors' clock is ahead of the server's, in milliseconds. */
+  clockOffset?: number;
+}
+
+/** The rows that one transaction writes. The `write_changes` function reads these names and positions. */
+export interface RowChanges {
+  header?: string;
+  token?: number;
+  actors?: ReturnType<typeof toActorRow>[];
+  entries?: [key: string, data: string][];
+  history?: [id: string, version: number, data: string][];
+  wakeups?: ReturnType<typeof toWakeupRow>[];
+  /** `otherEntry` is set if the `entries` table must also be checked for duplicates. */
+  keys?: [...ReturnType<typeof toKeyRow>, entry: string, mayExist: boolean, otherEntry?: string][];
+  /** How the `data` of the generation of keys to delete begins. */
+  droppedKeys?: string;
+  /** Their history is deleted too. */
+  deletedActors?: string[];
+  deletedEntries?: string[];
+  deletedWakeups?: string[];
+  /** Rolls the changes back. */
+  isProbe?: true;
+}
+
+/** Returns the value of the `status` column. */
+export const getStoredStatus = ({ status, waits }: PersistedActor) =>
+  status === 'active' && waits !== undefined ? 'waiting' : status;
+
+export function toActorRow(storage: ActorStorage, id: string, actor: PersistedActor) {
+  let context: unknown = null;
+  try {
+    context = storage.describeContext(actor);
+  } catch {} // The column is only a projection, so an actor that cannot be displayed must not fail a commit.
+  const data = JSON.stringify(['actors', id, actor]);
+  const { value, changedAt } = actor;
+  return [toRowKey(id), getStoredStatus(actor), value, context, changedAt, data] as const;
+}
+
+export function toWakeupRow(id: string, wakeAt: number) {
+  const key = toRowKey(id);
+  return [key, wakeAt, key === id ? null : JSON.stringify(id)] as const;
+}
+
+/** @param key the actor ID and the client's key, as a JSON array */
+export function toKeyRow(map: string, key: string, digest: string | true) {
+  const [id] = JSON.parse(key) as [string];
+  return [toRowKey(key), toRowKey(id), JSON.stringify([map, key, digest])] as const;
+}
+
+export const toEntryKey = (map: string, key: string) => toRowKey(`${map} ${key}`);
+
+/** Returns how the `data` column of a map's rows begins. */
+export const getDataPrefix = (map: string) => `["${map}",`;
+
+export const parseData = <Value = Json>({ data }: { data: string }) =>
+  JSON.parse(data) as [map: string, key: string, value: Value];
+
+/** Returns the members of the state that the header holds. */
+export function getHeaderMembers(state: StoreState) {
+  const { node, token, erasure, charts, lastGone } = state;
+  return { node, token, erasure, charts, lastGone };
+}
+
+export function encodeHeader(version: number, state: StoreState, notes: HeaderNotes): string {
+  const erasure = state.erasure && { ...state.erasure, keys: {} };
+  return JSON.stringify({ version, ...notes, members: { ...getHeaderMembers(state), erasure } });
+}
+
+/**
+ * Rebuilds a state from a header and rows.
+ *
+ * @throws UsageError if a newer release wrote the state
+ */
+export function decodeState(
+  { store }: ActorStorage,
+  header: string | null,
+  rows: Iterable<[map: string, key: string, value: Json]>,
+): { state: StoreState; notes: HeaderNotes } {
+  const { version = 0, members, ...notes } = JSON.parse(header ?? '{}');
+  if (version > store.version) {
+    throw new UsageError(
+      `The actors in PostgreSQL use storage version ${version}, but this release supports only version ${store.version}. Upgrade maelstate.`,
+    );
+  }
+  const json = { token: 0, ...members, node: '' };
+  for (const map of ['actors', ...KEY_MAPS, ...RESIDENT_MAPS]) json[map] = [];
+  for (const [map, key, value] of rows) {
+    if (map !== ERASED_KEYS) json[map]?.push([key, value]);
+    else if (json.erasure) json.erasure.keys = value;
+  }
+  return { state: store.restore(json) as StoreState, notes: { keysSwapped: false, ...notes } };
+}
+
+/** Returns the key unchanged if PostgreSQL can store and index it, and otherwise `sha256:` and a digest. */
+export function toRowKey(key: string): string {
+  const isPlain = key.length <= MAX_KEY_LENGTH && !/^sha256:|\p{Surrogate}/u.test(key);
+  if (isPlain && !key.includes('\0')) return key;
+  return `sha256:${createHash('sha256').update(key, 'utf16le').digest('hex')}`;
+}
+
+/**
+ * Serializes rows for a `jsonb` parameter. `jsonb` rejects NUL and lone surrogates, so they become U+FFFD. The `data`
+ * columns are unaffected, because they hold JSON text in which these characters are already escaped.
+ */
+export function toJsonb(rows: unknown): string {
+  const text = JSON.stringify(rows);
+  if (!text.includes('\\u')) return text;
+  return text.replaceAll(/\\(?:u0000|ud[89a-f]..|\\)/g, (match) =>
+    match === '\\\\' ? match : '\uFFFD',
+  );
+}
