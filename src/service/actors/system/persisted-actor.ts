@@ -339,7 +339,10 @@ export function getPersistedActorSnapshot(actor: SystemActor): PersistedActorSna
       ...getPersistedActorSnapshot(child),
       ...(child.id !== id && { id: child.id }),
     };
-    return { src, ...omitUndefined({ systemId, syncSnapshot }), snapshot: childSnapshot };
+    // XState lists the latest child that `spawnChild` started without an ID under "undefined".
+    const isUnnamed = snapshot.children.undefined === child;
+    const listedAs = snapshot.children[id] === child ? undefined : isUnnamed ? 'undefined' : null;
+    return { src, ...omitUndefined({ systemId, syncSnapshot, listedAs }), snapshot: childSnapshot };
   });
   const fields = omitUndefined({ output, error, historyValue, children });
   return { sessionId, status, value, context, ...fields };

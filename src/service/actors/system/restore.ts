@@ -57,3 +57,20 @@ export function restoreActorRefs(
     restoreActorRefs(snapshot.children?.[id], child, typeof src === 'string' ? src : id);
   }
 }
+
+/**
+ * Gives a restored actor and its descendants the `children` that they had. XState starts only listed
+ * children, so it restores all of them under their stored keys first.
+ */
+export function relistChildren(actor: SystemActor, { children }: PersistedActorSnapshot): void {
+  const snapshot = getCurrentSnapshot(actor);
+  if (!children || !snapshot.children) return;
+  const listed: [string, SystemActor][] = [];
+  for (const [key, { listedAs = key, snapshot: persistedChild }] of Object.entries(children)) {
+    const child: SystemActor | undefined = snapshot.children[key];
+    if (!child) continue;
+    relistChildren(child, persistedChild);
+    if (listedAs !== null) listed.push([listedAs, child]);
+  }
+  snapshot.children = Object.fromEntries(listed);
+}
