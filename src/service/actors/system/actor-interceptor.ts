@@ -38,6 +38,11 @@ export class ActorInterceptor implements ActorHooks<SystemActor> {
   dueAt: number | undefined;
   /** The number of events that actors exchanged in response to the current input. */
   relayCount = 0;
+  /**
+   * Ends the `sessionId` of each new child. The counter alone would repeat after the storage is
+   * restored to an earlier point.
+   */
+  suffix = '';
   readonly #host: ActorSystemHost;
   readonly #persisted: PersistedSystem;
   readonly #rootSessionId: string;
@@ -65,7 +70,7 @@ export class ActorInterceptor implements ActorHooks<SystemActor> {
       return { id: snapshot.id ?? (id as string), sessionId: snapshot.sessionId };
     }
     const number = this.#persisted.count++;
-    const suffix = getParentActor(actor) ? `:${number}` : '';
+    const suffix = getParentActor(actor) ? `:${number}${this.suffix}` : '';
     return { id: id ?? `x:${number}`, sessionId: `${this.#rootSessionId}${suffix}` };
   }
 

@@ -68,9 +68,31 @@ export interface PersistedActor {
   promises?: StartRecord | undefined;
   /** For a failed actor, the last state before the failure. A retry resumes from it. */
   before?: PersistedActor | undefined;
+  /** The machine versions that ran the actor, earliest first. Absent if that is only `machineVersion`. */
+  lineage?: readonly LineageEntry[] | undefined;
+  /** The recent restarts of the actor's work, oldest first. See `CrashLoopGuard`. */
+  restarts?: readonly Restart[] | undefined;
   /** The serialized `PersistedSystem`. */
   text: string;
 }
+
+/** One machine version in an actor's lineage. */
+export interface LineageEntry {
+  /** The machine's `version`, or an empty string if it has none. */
+  version: string;
+  /** What this version's `migrate` hook changed. */
+  changed?: 'context' | 'state';
+  /** Whether the context originates in this version, so that its hook must not convert it. */
+  isNative?: true;
+  /** The digest of the context, if this version's hook returned an equal copy of it. */
+  copied?: string;
+}
+
+/**
+ * A restart of an actor's work. A numeric `role` is the number of actors that went on trial
+ * together, or 0 if that is unknown.
+ */
+export type Restart = readonly [process: string, role: 'watched' | 'passed' | number];
 
 /** The full state of an actor and its children, which is serialized in `PersistedActor.text`. */
 export interface PersistedSystem {
@@ -138,6 +160,8 @@ export interface SystemInput {
   input?: unknown;
   /** The timers that fired. */
   due?: readonly Timer[];
+  /** The suffix of the `sessionId` of each child that this input created. Earlier releases used none. */
+  suffix?: string | undefined;
 }
 
 type StoredSystem = PersistedSystem & { snapshot: PersistedActorSnapshot };
