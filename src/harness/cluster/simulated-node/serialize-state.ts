@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto';
 import { memoizeByName } from '../../../node/wire/memoize-by-name.ts';
 import { isActor, isActorLogic, readMachineSnapshot } from '../../../node/xstate/actor-state.ts';
 
@@ -47,7 +46,7 @@ export type StateStringRenamer = (text: string) => string;
  * Outside a `StateScope`, `identifyLoosely` stands in for values that have no readable contents.
  *
  * @param replacer Maps each object property to the value to serialize.
- * @param rename Maps every string and property name, for symmetry reduction. If it is set, the
+ * @param rename Maps every string, number, and property name, for symmetry reduction. If it is set, the
  *   order of properties, set items, and map entries is ignored.
  */
 export function serializeState(
@@ -83,6 +82,7 @@ class StateWriter {
 
   write(value: unknown): string {
     if (typeof value === 'string') return quote(this.#rename?.(value) ?? value);
+    if (typeof value === 'number' && value !== 0) return this.#rename?.(`${value}`) ?? `${value}`;
     if (typeof value === 'bigint') return `${value}n`;
     if (typeof value === 'symbol') return this.#writeStandIn(value, 'code');
     if (value === null || (typeof value !== 'object' && typeof value !== 'function'))
@@ -202,6 +202,8 @@ interface PrototypeDescription {
   hasPrivateFields: boolean;
 }
 
+/** Numbers classes by their source text, which is the same in every instance of a module. */
+const classIds = new Map<string, number>();
 const prototypeDescriptions = new WeakMap<object, PrototypeDescription>();
 
 function describePrototype(prototype: object): PrototypeDescription {
@@ -210,8 +212,9 @@ function describePrototype(prototype: object): PrototypeDescription {
   const parent = Object.getPrototypeOf(prototype) as object | null;
   const isClass = Object.hasOwn(prototype, 'constructor');
   const source = isClass ? String(prototype.constructor) : '';
+  if (!classIds.has(source)) classIds.set(source, classIds.size);
   description = {
-    name: isClass && !parent ? '' : `${prototype.constructor?.name} ${hash('sha1', source)}`,
+    name: isClass && !parent ? '' : `${prototype.constructor?.name} ${classIds.get(source)}`,
     isClass,
     hasPrivateFields:
       declaresPrivateField(source) || (!!parent && describePrototype(parent).hasPrivateFields),
