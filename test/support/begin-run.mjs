@@ -1,13 +1,1 @@
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { bundleTypebox } from './bundle-typebox.mjs';
-
-/** Jest global setup. Creates a temporary directory for the run, which `end-run.mjs` removes. */
-export default async function setUpTestRun() {
-  process.env.TMPDIR = mkdtempSync(join(tmpdir(), 'tests-'));
-  // Parsing extra certificates adds 50 ms to every child process, and only slow tests use a
-  // registry.
-  if (!process.env.THOROUGH) delete process.env.NODE_EXTRA_CA_CERTS;
-  await bundleTypebox();
-}
+export { default } from './jest/begin-run.mjs';

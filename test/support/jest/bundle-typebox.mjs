@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 
-/** The directory that the Jest configuration in `package.json` maps typebox to. */
-const dir = fileURLToPath(new URL('../../node_modules/.cache/tests', import.meta.url));
+/** The directory that the Jest configuration maps typebox to. */
+const dir = fileURLToPath(new URL('../../../node_modules/.cache/tests', import.meta.url));
 
 /**
  * Bundles typebox, so that each test file doesn't load hundreds of modules. `npm ci` clears the

@@ -1,0 +1,29 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const rootDir = join(import.meta.dirname, '..');
+const { paths } = JSON.parse(readFileSync(join(rootDir, 'tsconfig.json'), 'utf8')).compilerOptions;
+
+/** @type {import('jest').Config} */
+export default {
+  rootDir,
+  extensionsToTreatAsEsm: ['.ts'],
+  globalSetup: '<rootDir>/test/support/jest/begin-run.mjs',
+  globalTeardown: '<rootDir>/test/support/jest/end-run.mjs',
+  maxConcurrency: 12,
+  maxWorkers: 3,
+  moduleNameMapper: {
+    // Tests import the package's entry points from the sources, as the type checker does.
+    ...Object.fromEntries(
+      Object.entries(paths).map(([name, [file]]) => [`^${name}$`, join(rootDir, file)]),
+    ),
+    '^(typebox|typebox/schema)$': '<rootDir>/node_modules/.cache/tests/$1.mjs',
+  },
+  runner: '<rootDir>/test/support/jest/group-runner.mjs',
+  testEnvironment: '<rootDir>/test/support/jest/environment.mjs',
+  testMatch: ['<rootDir>/machines/**/*.test.ts', '<rootDir>/test/**/*.test.ts'],
+  testPathIgnorePatterns: ['/node_modules/', '\\.slow\\.test\\.ts$'],
+  testTimeout: 120_000,
+  transform: { '\\.ts$': ['@swc/jest', { jsc: { target: 'es2022' } }] },
+  workerGracefulExitTimeout: 2000,
+};

@@ -1,0 +1,73 @@
+import { readFileSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import TestRunner from 'jest-runner';
+
+const sharedSandbox = {
+  runtime: join(import.meta.dirname, 'shared-runtime.mjs'),
+  testEnvironment: join(import.meta.dirname, 'shared-environment.mjs'),
+};
+
+/** Matches the source of a test file that replaces a module, a global, or a method of `process`. */
+const NEEDS_OWN_MODULES =
+  /jest\.(resetModules\(|unstable_mockModule\(|spyOn\(process,)|globalThis\.\w+ = /;
+
+/** The directories whose subdirectories are separate groups. */
+const LARGE_DIRECTORIES = new Set(['test', 'test/harness', 'test/service']);
+
+/** Returns the name of a test file's group: its directory, or its own path if it runs alone. */
+function getGroupName({ path, context }) {
+  if (path.endsWith('.slow.test.ts') || NEEDS_OWN_MODULES.test(readFileSync(path, 'utf8'))) {
+    return path;
+  }
+  let [name, ...subdirectories] = relative(context.config.rootDir, dirname(path)).split(sep);
+  while (LARGE_DIRECTORIES.has(name) && subdirectories.length > 0)
+    name += `/${subdirectories.shift()}`;
+  return name;
+}
+
+/** Splits test files into groups, and returns the group that is likely to take longest first. */
+function groupTests(tests) {
+  const groups = new Map();
+  for (const test of tests.toSorted((a, b) => (a.path < b.path ? -1 : 1))) {
+    const name = getGroupName(test);
+    groups.set(name, [...(groups.get(name) ?? []), test]);
+  }
+  const estimateMs = (group) => group.reduce((sum, { duration = 1000 }) => sum + duration, 0);
+  return [...groups.values()].toSorted((a, b) => estimateMs(b) - estimateMs(a));
+}
+
+/** Configures the files of a group to share one global object and one copy of each module. */
+function shareSandbox(group) {
+  const [{ context }] = group;
+  const shared = { ...context, config: { ...context.config, ...sharedSandbox } };
+  return group.map((test) => ({ ...test, context: shared }));
+}
+
+/**
+ * A Jest runner that loads modules once per group of test files instead of once per file. Loading
+ * and optimizing the same few hundred modules would otherwise take most of a typical file's time.
+ *
+ * Each group gets a new process and runs in alphabetical order, so a file always follows the same
+ * files. With `--runInBand`, files share nothing.
+ */
+export default class GroupRunner extends TestRunner {
+  #processCount;
+
+  constructor(globalConfig, context) {
+    super({ ...globalConfig, maxWorkers: 1 }, context);
+    this.#processCount = globalConfig.maxWorkers;
+  }
+
+  async runTests(tests, watcher, options) {
+    if (options.serial) return super.runTests(tests, watcher, options);
+    // Each group adds listeners, and Jest doesn't remove them.
+    for (const stream of [process.stdout, process.stderr]) stream.setMaxListeners(0);
+    const queue = groupTests(tests).values();
+    const runGroups = async () => {
+      for (const group of queue) {
+        if (!watcher.isInterrupted()) await super.runTests(shareSandbox(group), watcher, options);
+      }
+    };
+    await Promise.all(Array.from({ length: this.#processCount }, runGroups));
+  }
+}
