@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { runs } from '../support/runs.ts';
 
 const campaign = join(import.meta.dirname, '../campaigns/kill.mjs');
 
@@ -9,7 +10,7 @@ it.each(['g-counter', 'broadcast', 'lin-kv'])(
   (node) => {
     const { status, stdout } = spawnSync(process.execPath, [campaign], {
       encoding: 'utf8',
-      env: { ...process.env, KILL_RUNS: '1', KILL_SECONDS: '10', KILL_NODES: node },
+      env: { ...process.env, KILL_RUNS: '1', KILL_SECONDS: String(runs(3, 10)), KILL_NODES: node },
     });
     expect([status, stdout]).toEqual([0, expect.stringMatching(/effects {2}\d+ nodes? killed/)]);
   },

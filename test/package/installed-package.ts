@@ -20,7 +20,14 @@ export function packPackage(folder: string): string {
  */
 export function installPackage(...flags: string[]): string {
   const folder = mkdtempSync(join(tmpdir(), 'package-'));
-  const install = ['install', '--prefer-offline', '--silent', ...flags, packPackage(folder)];
+  const install = [
+    'install',
+    '--prefer-offline',
+    '--no-audit',
+    '--loglevel=error',
+    ...flags,
+    packPackage(folder),
+  ];
   execFileSync('npm', install, { cwd: folder });
   return folder;
 }

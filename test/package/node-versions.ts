@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isThorough } from '../support/runs.ts';
 
 /** The oldest supported Node.js version and the latest version of each later release line. */
 const versionsByLine = { 20: '20.19.0', 22: '22', 24: '24', 26: '26' };
@@ -13,15 +14,16 @@ const UNAVAILABLE_ERROR = /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT
 
 /**
  * Returns the directory that contains the `node` binary for each version under test, keyed by
- * version. Installs the binaries from npm if necessary. If the registry is unreachable, returns
- * only the current version.
+ * version. Installs the binaries from npm if necessary. Outside `npm run test:slow`, or if the
+ * registry is unreachable, returns only the current version.
  *
  * @throws Error if the installation fails for another reason.
  */
 export function installNodeVersions(): Record<string, string> {
   const names = Object.keys(versionsByLine).map((line) => `node${line}`);
   const getBinDirectory = (name: string) => join(cache, 'node_modules', name, 'bin');
-  if (!names.every((name) => existsSync(join(getBinDirectory(name), 'node'))) && !install()) {
+  const isInstalled = names.every((name) => existsSync(join(getBinDirectory(name), 'node')));
+  if (!isThorough || !(isInstalled || install())) {
     return { [process.versions.node]: join(process.execPath, '..') };
   }
   return Object.fromEntries(

@@ -1,5 +1,5 @@
-/** Whether this is `npm run test:slow`. */
-export const isThorough = Boolean(process.env.THOROUGH);
+/** Whether tests run at full size, as in `npm run test:slow` and `npm run sheet`. */
+export const isThorough = Boolean(process.env.THOROUGH ?? process.env.SHEET);
 
 /**
  * Returns the number of cases to generate: `quick` in `npm test` and `thorough` in `npm run
@@ -16,7 +16,7 @@ export function some<T extends readonly unknown[] | [unknown]>(
   rows: readonly T[],
   count: number,
 ): readonly T[];
-export function some(rows: readonly string[], count: number): readonly string[];
+export function some<T>(rows: readonly T[], count: number): readonly T[];
 export function some(rows: readonly unknown[], count: number): readonly unknown[] {
   return isThorough ? rows : rows.slice(0, count);
 }

@@ -8,23 +8,24 @@ import {
   seeds,
 } from '../../support/raft/raft-test.ts';
 import { diskBugs } from './injected-bugs.ts';
+import { runs, some } from '../../support/runs.ts';
 
 const TIMEOUT_MS = 600_000;
 
 const clusters = [
-  [3, 1],
-  [3, 2],
   [3, 3],
   [5, 3],
+  [3, 1],
+  [3, 2],
   [5, 5],
 ] as const;
 const kinds = [...networkFaults, 'kill' as const];
 
 describe.each(diskModes)('Raft with disk mode %s', (disk) => {
-  it.each(clusters)(
+  it.each(some(clusters, 2))(
     'loses no acknowledged entries on %i nodes when %i are killed at a time',
     async (nodeCount, killed) => {
-      for (const seed of seeds(6)) {
+      for (const seed of seeds(runs(1, 6))) {
         const program = createLinKvProgram('--kept-entries', seed % 2 === 0 ? '5' : '1000');
         const test = { nodeCount, killed, kinds, disk, program, intervalSeconds: 2, rate: 100 };
         const { outcome, invariants } = await simulateWithInvariants(createRaftTest(seed, test));

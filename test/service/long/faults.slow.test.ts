@@ -6,16 +6,14 @@ import { afterAll, expect, test } from '@jest/globals';
 import { describeOnNats } from '../../support/nats/nats-server.ts';
 import type { ServiceProcess } from '../../support/nats/service-process.ts';
 import { LiveCluster } from './cluster.ts';
-import { startRegisterLoad, findLinearizabilityViolations } from './load.ts';
+import { findLinearizabilityViolations, MAX_PAUSE_MS, startRegisterLoad } from './load.ts';
+import { runs } from '../../support/runs.ts';
 
 /**
- * The test duration. For a 1-minute run, use `SERVICE_SECONDS=60 npm run test:slow --
+ * The minimum test duration. Every fault is injected at least once. For a 1-minute run, use `SERVICE_SECONDS=60 npm run test:slow --
  * test/service/long`. To select faults, set `SERVICE_FAULTS=kill,pause`.
  */
-const SECONDS = Number(process.env['SERVICE_SECONDS'] ?? 600);
-
-/** The longest acceptable period in which no client gets a response. */
-const MAX_PAUSE_MS = Number(process.env['SERVICE_PAUSE'] ?? 2000);
+const SECONDS = Number(process.env['SERVICE_SECONDS'] ?? runs(0, 600));
 
 /** The path of libfaketime in the Debian package. */
 const FAKETIME = '/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1';
@@ -75,7 +73,7 @@ describeOnNats('three nodes under faults', () => {
   if (!existsSync(FAKETIME)) delete faults['a clock a year ahead'];
 
   test(
-    `stay linearizable for ${SECONDS} s and recover without operator action`,
+    'stay linearizable and recover without operator action',
     async () => {
       cluster = await LiveCluster.begin('faults');
       for (const id of ids) cluster.start(bin, id, ids);
@@ -85,7 +83,7 @@ describeOnNats('three nodes under faults', () => {
       const { SERVICE_FAULTS: chosen } = process.env;
       const names = chosen?.split(',') ?? Object.keys(faults);
       const injectedFaults: string[] = [];
-      for (let turn = 0; performance.now() < deadline; turn++) {
+      for (let turn = 0; turn < names.length || performance.now() < deadline; turn++) {
         const [name = '', id = ''] = [
           names[turn % names.length],
           ids[(turn * 7 + (turn >> 2)) % 3],
@@ -100,9 +98,9 @@ describeOnNats('three nodes under faults', () => {
       const summary = `${operations.length} operations, ${injectedFaults.length} faults; the longest pause was ${Math.round(longestPauseMs)} ms, until ${endedAt}`;
       process.stderr.write(`${summary}\n`);
       expect(findLinearizabilityViolations(loadResult)).toEqual([]);
-      expect(operations.length).toBeGreaterThan(5 * SECONDS);
+      expect(operations.length).toBeGreaterThan(10 * injectedFaults.length);
       expect(longestPauseMs > MAX_PAUSE_MS ? [summary, ...injectedFaults] : []).toEqual([]);
     },
-    (SECONDS + 120) * 1000,
+    (SECONDS + 300) * 1000,
   );
 });

@@ -8,8 +8,15 @@ import {
   createRegisterModel,
   type RegisterInput,
 } from '../../../src/harness/checkers/linearizability/register-model.ts';
+import { isThorough } from '../../support/runs.ts';
 
 const CLIENTS = 5;
+
+/**
+ * The longest acceptable period in which no client gets a response. The default outside `npm run
+ * test:slow` allows for a busy host, and detects only a cluster that stalls.
+ */
+export const MAX_PAUSE_MS = Number(process.env['SERVICE_PAUSE'] ?? (isThorough ? 2000 : 20_000));
 
 /**
  * How long clients use the same keys. Rotating the keys keeps each history short enough to check.

@@ -3,10 +3,7 @@ import { afterAll, expect, test } from '@jest/globals';
 import { describeOnNats } from '../../support/nats/nats-server.ts';
 import { createLab } from '../../support/processes/lab-process.ts';
 import { LiveCluster } from './cluster.ts';
-import { startRegisterLoad, findLinearizabilityViolations } from './load.ts';
-
-/** The longest acceptable period in which no client gets a response. */
-const MAX_PAUSE_MS = Number(process.env['SERVICE_PAUSE'] ?? 2000);
+import { findLinearizabilityViolations, MAX_PAUSE_MS, startRegisterLoad } from './load.ts';
 
 const service = join(import.meta.dirname, 'kv.ts');
 

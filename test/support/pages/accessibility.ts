@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { some } from '../runs.ts';
 
 const axeSource = readFileSync(
   createRequire(import.meta.url).resolve('axe-core/axe.min.js'),
@@ -14,10 +15,17 @@ export interface DisplaySettings {
   width: number;
 }
 
-/** Both color schemes at phone, laptop, and desktop widths. */
-export const displayVariants: DisplaySettings[] = (['light', 'dark'] as const).flatMap(
-  (colorScheme) => [400, 1280, 1920].map((width) => ({ colorScheme, width })),
-);
+const allVariants: DisplaySettings[] = [
+  { colorScheme: 'light', width: 400 },
+  { colorScheme: 'dark', width: 1280 },
+  { colorScheme: 'light', width: 1280 },
+  { colorScheme: 'light', width: 1920 },
+  { colorScheme: 'dark', width: 400 },
+  { colorScheme: 'dark', width: 1920 },
+];
+
+/** Color schemes at phone, laptop, and desktop widths. */
+export const displayVariants = some(allVariants, 2);
 
 /**
  * Opens a browser context that bypasses the page's Content Security Policy, so that axe can run.

@@ -7,15 +7,19 @@ import type { Page } from 'playwright-core';
 import { parseScenario, encodeBranches } from '../../../src/harness/player/branches.ts';
 import { readInspectorUrl } from '../processes/lab-inspect.ts';
 import { type createLab, labBin } from '../processes/lab-process.ts';
+import { some } from '../runs.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const nodes = join(root, 'test/harness/nodes');
 const tellOnce = join(root, 'test/support/nodes/tell-once.ts');
 
-/** The `lab test` arguments for each report. Most workloads have a valid run and an invalid run. */
+/** The `maelstate test` arguments for each report. Most workloads have a valid run and an invalid run. */
 const runs = {
-  'broadcast, valid': `broadcast --bin ${root}/bin/broadcast --simulate --rate 10`,
   'broadcast with all faults, invalid': `broadcast --bin ${root}/bin/broadcast --simulate --nemesis partition,one-way,loss,duplicate,reorder,slow,pause,kill --nemesis-interval 1`,
+  'lin-kv, invalid': `lin-kv --bin ${nodes}/registers --time-limit 3 --rate 60 -- lww`,
+  'txn-list-append, invalid': `txn-list-append --bin ${nodes}/transactions --time-limit 3 --rate 60 -- blind`,
+  'kafka, valid': `kafka --bin ${root}/bin/kafka --simulate --rate 30`,
+  'broadcast, valid': `broadcast --bin ${root}/bin/broadcast --simulate --rate 10`,
   'broadcast with a partition, valid': `broadcast --bin ${root}/machines/simple-gossip/simple-gossip.ts --simulate --nemesis partition`,
   'broadcast, aborted': `broadcast --bin ${nodes}/faulty --time-limit 3 -- crashes`,
   'echo, valid': `echo --bin ${root}/bin/echo --simulate`,
@@ -28,12 +32,9 @@ const runs = {
   'pn-counter, invalid': `pn-counter --bin ${nodes}/counter --time-limit 3 -- wild`,
   'unique-ids, valid': `unique-ids --bin ${root}/bin/unique-ids --simulate --nemesis partition`,
   'unique-ids, invalid': `unique-ids --bin ${nodes}/ids --time-limit 3 -- alike`,
-  'kafka, valid': `kafka --bin ${root}/bin/kafka --simulate --rate 30`,
   'kafka, invalid': `kafka --bin ${nodes}/log --time-limit 3 --rate 60 -- skips`,
   'lin-kv, valid': `lin-kv --bin ${root}/bin/lin-kv --simulate --nemesis partition,kill --rate 30`,
-  'lin-kv, invalid': `lin-kv --bin ${nodes}/registers --time-limit 3 --rate 60 -- lww`,
   'txn-list-append, valid': `txn-list-append --bin ${root}/bin/txn-list-append --simulate --nemesis partition --rate 30`,
-  'txn-list-append, invalid': `txn-list-append --bin ${nodes}/transactions --time-limit 3 --rate 60 -- blind`,
   'txn-rw-register, valid': `txn-rw-register --bin ${root}/bin/txn-rw-register --simulate --rate 30 --consistency-models read-committed`,
   'txn-rw-register, invalid': `txn-rw-register --bin ${nodes}/transactions --time-limit 3 --rate 60 -- no-isolation`,
   'actors, valid': `actors --bin order.ts --simulate --nemesis kill -- --data-dir data`,
@@ -169,7 +170,7 @@ export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScen
   });
 
   return [
-    ...reports,
+    ...some(reports, 4),
     {
       name: 'run comparison',
       async *visit(page) {
