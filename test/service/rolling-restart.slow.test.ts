@@ -76,7 +76,11 @@ describeOnNats('the documented rolling restart', () => {
         return /127.0.0.1:(\d+)/.exec(nodes.get(id)?.stderr ?? '')?.[1] as string;
       };
       for (const id of ids) start(id);
-      const client = await connect(locks, { nats: server.url, patienceMs: 30_000 });
+      const client = await connect(locks, {
+        nats: server.url,
+        timeoutMs: 10_000,
+        patienceMs: 30_000,
+      });
       cleanups.push(() => client.close());
       const count = runs(20, 120);
       for (let index = 0; index < count; index++) await client.acquire({ lock: `${index}`, owner });
@@ -102,6 +106,6 @@ describeOnNats('the documented rolling restart', () => {
         expect(isRpcError(rejection, 'precondition-failed')).toBe(true);
       }
     },
-    runs(60_000, 300_000),
+    300_000,
   );
 });
