@@ -126,10 +126,8 @@ export class Maintenance {
     await owner.submit({ notes: { erasedAt: doneAt } });
   }
 
-  async #expireKeys(): Promise<void> {
-    const owner = this.#owner;
-    const [recentSince = 0] = owner.owned.notes.keysRotatedAt ?? [];
-    const before = Math.min(owner.now() - owner.options.keyRetentionMs, recentSince);
-    if (before > 0) await this.#drain(expireKeys(owner.options.tables, before));
+  #expireKeys(): Promise<void> {
+    const { tables, keyRetentionMs } = this.#owner.options;
+    return this.#drain(expireKeys(tables, this.#owner.now() - keyRetentionMs));
   }
 }

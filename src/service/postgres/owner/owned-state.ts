@@ -15,6 +15,7 @@ import {
   getHeaderMembers,
   type HeaderNotes,
   KEY_MAPS,
+  KEYS_PER_GENERATION,
   parseData,
   RESIDENT_MAPS,
   type RowChanges,
@@ -28,9 +29,6 @@ import {
 import type { Tables } from '../tables/schema.ts';
 import { getWakeTime } from '../tables/wakeup-table.ts';
 import type { ActorCache, StoredRow } from './actor-cache.ts';
-
-/** Keys per generation in the `entries` table. The latest this many keys never expire. */
-export const RECENT_KEYS = 50_000;
 
 const PAGE_SIZE = 1000;
 
@@ -123,7 +121,7 @@ export function applyWrites(
     }
     if (write.wakeup) setWakeup(write.wakeup.id, write.wakeup.time);
   }
-  if (keys.size > 0) addKeyRows(environment, keys, next, changes, now);
+  if (keys.size > 0) addKeyRows(environment, keys, next, changes);
   for (const map of RESIDENT_MAPS) {
     if (state[map] === before.store[map]) continue;
     for (const [key, old, value] of state[map].differences(before.store[map] as never)) {
@@ -219,13 +217,12 @@ function addKeyRows(
   keys: StoreState['keys'],
   next: OwnedState,
   changes: RowChanges,
-  now: number,
 ): void {
-  const { isIndexed, keysSwapped, keysRotatedAt: [, rotatedAt] = [0, 0] } = next.notes;
+  const { isIndexed, keysSwapped } = next.notes;
   // Until the keys of an earlier release have been copied, their generations are the only copy.
-  const isFull = isIndexed && next.keyCount >= RECENT_KEYS;
+  const isFull = isIndexed && next.keyCount >= KEYS_PER_GENERATION;
   if (isFull) {
-    next.notes = { ...next.notes, keysSwapped: !keysSwapped, keysRotatedAt: [rotatedAt, now] };
+    next.notes = { ...next.notes, keysSwapped: !keysSwapped };
     next.keyCount = 0;
   }
   const [current, earlier] = next.notes.keysSwapped ? [KEY_MAPS[1], KEY_MAPS[0]] : KEY_MAPS;

@@ -1,9 +1,20 @@
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
-import { KEY_MAPS, parseData, toEntryKey, toJsonb, toKeyRow, toRowKey } from './rows.ts';
+import {
+  KEY_MAPS,
+  KEYS_PER_GENERATION,
+  parseData,
+  toEntryKey,
+  toJsonb,
+  toKeyRow,
+  toRowKey,
+} from './rows.ts';
 import type { Tables } from './schema.ts';
 
 /** Rows per statement when keys are imported, expired, or erased. */
 const PAGE_SIZE = 5000;
+
+/** This many keys never expire. They include both generations, so an erasure finds every key in `entries`. */
+const RETAINED_KEYS = 2 * KEYS_PER_GENERATION + 10_000;
 
 export type KeyDigest = string | true;
 
@@ -56,16 +67,24 @@ export async function* importKeys(tables: Tables, erased: Record<string, KeyDige
 /** Selects the rows of `entries` that hold an idempotency key. */
 export const IS_KEY_ENTRY = `(starts_with(data, '["keys",') OR starts_with(data, '["earlierKeys",'))`;
 
-/** Deletes the keys that were written before a time. It yields after each statement. */
+/** Deletes the keys that were written before a time, except the latest ones. It yields after each statement. */
 export async function* expireKeys({ database, schema, machine }: Tables, before: number) {
   const table = `${schema}.idempotency_keys`;
+  const [oldestRetained] = await database.scan<{ created_at: number }>(
+    `SELECT created_at FROM ${table} WHERE machine = $1 AND created_at IS NOT NULL
+       AND (SELECT min(created_at) FROM ${table} WHERE machine = $1) < $2
+     ORDER BY created_at DESC OFFSET ${RETAINED_KEYS} LIMIT 1`,
+    [machine, before],
+    BULK_TIMEOUT_MS,
+  );
+  if (!oldestRetained) return;
   for (let count = PAGE_SIZE; count === PAGE_SIZE; yield) {
     const deleted = await database.scan(
       `DELETE FROM ${table} WHERE ctid = ANY (ARRAY(
          SELECT ctid FROM ${table} WHERE machine = $1 AND created_at < $2
          ORDER BY created_at LIMIT ${PAGE_SIZE} FOR UPDATE SKIP LOCKED
        )) RETURNING true`,
-      [machine, before],
+      [machine, Math.min(before, Number(oldestRetained.created_at))],
       BULK_TIMEOUT_MS,
     );
     count = deleted.length;

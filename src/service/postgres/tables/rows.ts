@@ -21,6 +21,9 @@ export const RESIDENT_MAPS = ['sent', 'arrived', 'earlierArrived', 'traffic'] as
  */
 export const KEY_MAPS = ['keys', 'earlierKeys'] as const;
 
+/** Keys per generation. */
+export const KEYS_PER_GENERATION = 50_000;
+
 /** The row in which earlier releases keep `erasure.keys`. */
 export const ERASED_KEYS = 'erasedKeys';
 
@@ -37,8 +40,6 @@ export interface HeaderNotes {
    * when the current one is full, so that its rows are not rewritten.
    */
   keysSwapped: boolean;
-  /** When the earlier and the current generation began. */
-  keysRotatedAt?: [earlier: number, current: number];
   /** Whether the `wakeups` and `idempotency_keys` tables are complete. */
   isIndexed?: boolean;
   /** The machine version against which every actor has been checked. */
