@@ -1,0 +1,174 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect, test } from '@jest/globals';
+import pg from 'pg';
+import { assign, createMachine, fromPromise } from 'xstate';
+import { account, eventually } from '../../support/postgres/account.ts';
+import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
+import { call, usePostgres } from '../../support/postgres/postgres-fixture.ts';
+
+/** Returns a machine whose promises the test settles. `charges` has one entry per start. */
+function createOrders() {
+  const charges: ((receipt: string) => void)[] = [];
+  const setName = assign({ name: ({ event }: any) => event.name ?? event.output });
+  const machine = createMachine({
+    id: 'order',
+    context: { name: '' },
+    initial: 'cart',
+    states: {
+      cart: { on: { name: { actions: setName }, pay: 'paying', hold: 'held' } },
+      held: { after: { 100: { actions: assign({ name: 'bad' }) } } },
+      paying: {
+        invoke: {
+          src: fromPromise(() => new Promise((resolve) => charges.push(resolve))),
+          onDone: { target: 'paid', actions: setName },
+        },
+      },
+      paid: {},
+    },
+  });
+  return { machine, charges };
+}
+
+const rename = (name: string) => ({ type: 'name', name });
+
+describeOnPostgres('when PostgreSQL refuses a commit', () => {
+  const postgres = usePostgres();
+  const { start, query, holdOpen, onCleanup } = postgres;
+  const expectReady = (service: any, status: number) =>
+    eventually(async () => expect((await call(service, 'GET', '/ready')).status).toBe(status));
+
+  test.each([
+    [
+      'a constraint',
+      `ALTER TABLE @.actors ADD CONSTRAINT no_bad CHECK (context->>'name' <> 'bad')`,
+    ],
+    [
+      'a deferred trigger',
+      `CREATE FUNCTION @.fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no_bad'; END $$;
+       CREATE CONSTRAINT TRIGGER fail AFTER INSERT OR UPDATE ON @.actors INITIALLY DEFERRED
+       FOR EACH ROW WHEN (NEW.context->>'name' = 'bad') EXECUTE FUNCTION @.fail()`,
+    ],
+  ])('a row that %s rejects fails only its own request or actor', async (_, sql) => {
+    const { machine, charges } = createOrders();
+    const orders = await start(machine);
+    await query(sql);
+    for (const id of ['paying', 'result']) await orders.send(id, { type: 'pay' });
+    const names = ['a', 'b', 'bad', 'c', 'd'];
+    const responses = await Promise.all(
+      names.map((name) => call(orders, 'POST', `/order/${name}`, rename(name))),
+    );
+    expect(responses.map(({ status }) => status)).toEqual([200, 200, 409, 200, 200]);
+    expect(responses[2]?.body.text).toContain('no_bad');
+
+    charges[1]?.('bad');
+    await orders.send('timer', { type: 'hold' });
+    for (const id of ['result', 'timer']) {
+      const failed = { status: 'error', error: expect.stringContaining('no_bad') };
+      await eventually(async () => expect(await orders.get(id)).toMatchObject(failed));
+      await orders.end(id);
+      expect(await query('SELECT FROM @.actors WHERE id = $1', [id])).toEqual([]);
+    }
+    expect(charges).toHaveLength(2);
+  });
+
+  test('a locked row delays only its own actor', async () => {
+    const orders = await start(createOrders().machine);
+    await orders.send('locked', rename('a'));
+    const release = await holdOpen('SELECT FROM @.actors FOR UPDATE');
+    const waiting = orders.send('locked', rename('b'));
+    for (let round = 0; round < 10; round++, await delay(200)) {
+      expect((await call(orders, 'POST', '/order/other', rename(`${round}`))).status).toBe(200);
+      expect((await call(orders, 'GET', '/ready')).status).toBe(200);
+    }
+    await release();
+    expect((await waiting).context.name).toBe('b');
+  });
+
+  test.each<[string, string, () => Promise<() => Promise<unknown>>]>([
+    ['a table is locked', 'lock', () => holdOpen('LOCK @.actors IN SHARE MODE')],
+    [
+      'the database is read-only',
+      'read-only',
+      async () => {
+        const set = async (value: string) => {
+          await query(`ALTER SYSTEM SET default_transaction_read_only = ${value}`);
+          await query('SELECT pg_reload_conf()');
+        };
+        onCleanup(() => set('off'));
+        await set('on');
+        return () => set('off');
+      },
+    ],
+    [
+      'the disk is full',
+      'No space left',
+      async () => {
+        await query(`CREATE FUNCTION @.fail() RETURNS trigger LANGUAGE plpgsql
+          AS $$ BEGIN RAISE disk_full USING MESSAGE = 'No space left'; END $$;
+          CREATE TRIGGER fail BEFORE INSERT ON @.history FOR EACH ROW EXECUTE FUNCTION @.fail()`);
+        return () => query('DROP TRIGGER fail ON @.history');
+      },
+    ],
+  ])('while %s, no process is ready and promises keep running', async (_, cause, interrupt) => {
+    const { machine, charges } = createOrders();
+    const owner = await start(machine);
+    const standby = await start(machine);
+    for (const id of ['early', 'late']) await owner.send(id, { type: 'pay' });
+    const resume = await interrupt();
+    await eventually(async () => {
+      const { status, body } = await call(owner, 'POST', '/order/new', rename('a'));
+      expect([status, body.text]).toEqual([503, expect.stringContaining(cause)]);
+    });
+    charges[0]?.('receipt');
+    await delay(3500); // Longer than the lease.
+    for (const service of [owner, standby]) await expectReady(service, 503);
+    expect(postgres.logs.join()).toContain(cause);
+    expect((await call(owner, 'GET', '/order/late')).body.value).toBe('paying');
+
+    await resume();
+    for (const service of [owner, standby]) await expectReady(service, 200);
+    expect((await standby.waitFor('early', 'paid')).context.name).toBe('receipt');
+    expect(charges).toHaveLength(2);
+  });
+
+  test("commits don't wait for an application that has filled its pool", async () => {
+    const pool = new pg.Pool({ connectionString: postgres.server.getUrl(), max: 4 });
+    onCleanup(() => pool.end());
+    const service = await start(account, { postgres: pool });
+    const held = await pool.connect();
+    const waiting = pool.connect();
+    await service.send('a', { type: 'deposit' });
+    expect((await call(service, 'GET', '/account')).body.actors).toHaveLength(1);
+    expect(pool.waitingCount).toBe(1);
+    held.release();
+    (await waiting).release();
+  });
+
+  test.each([1, 2, 3])('an application can still use a pool of %i connections', async (max) => {
+    const pool = new pg.Pool({ connectionString: postgres.server.getUrl(), max });
+    onCleanup(() => pool.end());
+    const service = await start(account, { postgres: pool });
+    expect((await pool.query('SELECT 1 AS one')).rows).toEqual([{ one: 1 }]);
+    expect((await service.send('a', { type: 'deposit' })).context.balance).toBe(1);
+  });
+
+  test.each([
+    [30_000, true],
+    [0, false],
+  ])(
+    'with a stall timeout of %i ms, a blocked owner has its lease: %s',
+    async (stallTimeout, isHeld) => {
+      const service = await start(account, { stallTimeout });
+      await service.send('a', { type: 'deposit' });
+      const observer = new pg.Client(postgres.server.getUrl());
+      await observer.connect();
+      onCleanup(() => observer.end());
+      const observed = observer.query(
+        `SELECT pg_sleep(4); SELECT lease_until > clock_timestamp() AS held FROM ${postgres.schema}.machines`,
+      );
+      await delay(50);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);
+      expect(((await observed) as any)[1].rows).toEqual([{ held: isHeld }]);
+    },
+  );
+});
