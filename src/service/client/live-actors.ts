@@ -23,7 +23,7 @@ export type AsJson<T> = T extends string | number | boolean | null
   ? T
   : T extends bigint | Date | Error
     ? string
-    : T extends (...parts: never) => unknown
+    : T extends (...args: never) => unknown
       ? never
       : T extends { sessionId: string; id: string }
         ? { id: string }
@@ -77,7 +77,7 @@ export interface LiveActor<M extends AnyStateMachine = AnyStateMachine> {
 
 interface PollerRequests {
   /** Sends a long-polling request, with retries, until it completes or the signal is aborted. */
-  ask(type: 'latest', parts: object, holdMs: number, signal: AbortSignal): Promise<LatestChanges>;
+  ask(type: 'latest', fields: object, holdMs: number, signal: AbortSignal): Promise<LatestChanges>;
   send(id: string, event: unknown): Promise<unknown>;
 }
 
@@ -143,7 +143,7 @@ export class LiveActorPoller {
           LONG_POLL_MS,
           signal,
         );
-        for (const [, refs] of polled) for (const ref of refs) ref.refuse(undefined);
+        for (const [, refs] of polled) for (const ref of refs) ref.reportDenial(undefined);
         for (const [id, change] of changes) {
           for (const ref of this.#subscriptions.get(id) ?? []) ref.update(change);
         }
@@ -155,7 +155,7 @@ export class LiveActorPoller {
         const isDenied = isRpcError(error, 'malformed-request');
         for (const [id, refs] of isDenied ? polled : []) {
           if (deniedIds.size > 0 && !deniedIds.has(id)) continue;
-          for (const ref of refs) ref.refuse(error as Error);
+          for (const ref of refs) ref.reportDenial(error as Error);
         }
         if (deniedIds.size === 0) await sleep(RETRY_MS, signal);
       }
@@ -169,8 +169,8 @@ interface RemoteActorOptions {
   follow(ref: RemoteActorRef): () => void;
 }
 
-/** An observer. `isRefused` is set after its `error` callback was called. */
-type Subscriber = Partial<Observer<LiveSnapshot>> & { isRefused?: boolean };
+/** An observer. `wasNotified` is set after its `error` callback was called. */
+type Subscriber = Partial<Observer<LiveSnapshot>> & { wasNotified?: boolean };
 
 /** The client-side reference to one remote actor. */
 class RemoteActorRef implements LiveActor {
@@ -217,11 +217,11 @@ class RemoteActorRef implements LiveActor {
    * Reports an access error to each observer once. Pass `undefined` after a successful poll, so
    * that the next error is reported again.
    */
-  refuse(error: Error | undefined): void {
+  reportDenial(error: Error | undefined): void {
     for (const observer of this.#observers) {
       // Use a microtask so that an observer that throws doesn't affect other observers.
-      if (error && !observer.isRefused) queueMicrotask(() => observer.error?.(error));
-      observer.isRefused = error !== undefined;
+      if (error && !observer.wasNotified) queueMicrotask(() => observer.error?.(error));
+      observer.wasNotified = error !== undefined;
     }
   }
 

@@ -54,8 +54,8 @@ export interface DeliveryResponse {
  */
 export type ActorStepRunner = (
   update: ActorUpdate,
-  parts?: Partial<PersistedChange>,
-  post?: DeliveryUpdates,
+  fields?: Partial<PersistedChange>,
+  deliveryUpdates?: DeliveryUpdates,
 ) => Promise<AnyMachineSnapshot>;
 
 /** The type of the event that notifies an actor that an event it sent was rejected. */

@@ -69,7 +69,7 @@ export function listUndelivered(
   state: HostedActorsState,
   filter: OutboxSelector & { status?: string | undefined },
   limit: number,
-  deliverer?: OutboxDispatcher,
+  dispatcher?: OutboxDispatcher,
 ): UndeliveredEvent[] {
   const oldest = [...selectDeliveries(state, filter)]
     .filter(
@@ -78,15 +78,15 @@ export function listUndelivered(
     )
     .toSorted(byAge)
     .slice(0, limit);
-  return withDisplayLimit(() => describeAll(oldest, deliverer));
+  return withDisplayLimit(() => describeAll(oldest, dispatcher));
 }
 
-function describeAll(entries: readonly Entry[], deliverer?: OutboxDispatcher): UndeliveredEvent[] {
+function describeAll(entries: readonly Entry[], dispatcher?: OutboxDispatcher): UndeliveredEvent[] {
   const events: UndeliveredEvent[] = [];
   let [payloadLength, metadataLength] = [0, 0];
   for (const [from, delivery] of entries) {
     if (metadataLength > MAX_METADATA_LENGTH) break;
-    const { key, type, to, at, problem = deliverer?.getBlockingError(delivery) } = delivery;
+    const { key, type, to, at, problem = dispatcher?.getBlockingError(delivery) } = delivery;
     const isTruncated = payloadLength + delivery.event.length > MAX_PAYLOAD_LENGTH;
     if (!isTruncated) payloadLength += delivery.event.length;
     metadataLength += estimateJsonLength([from, to, type, problem]);
@@ -111,13 +111,13 @@ export function listUndeliveredOfSender(
   state: HostedActorsState,
   id: string,
   limit: number,
-  deliverer?: OutboxDispatcher,
+  dispatcher?: OutboxDispatcher,
 ): UndeliveredEvent[] {
   const senderEntries = [...selectDeliveries(state, { id })];
   const rank = ([, delivery]: Entry) => (getDeliveryStatus(delivery) === 'refused' ? 0 : 1);
   const selected = new Set(senderEntries.toSorted((a, b) => rank(a) - rank(b)).slice(0, limit));
   const entries = senderEntries.filter((entry) => selected.has(entry)).toSorted(byAge);
-  return withDisplayLimit(() => describeAll(entries, deliverer));
+  return withDisplayLimit(() => describeAll(entries, dispatcher));
 }
 
 /** Returns the outbox updates that requeue the selected dead letters with new sequence numbers. */
@@ -126,9 +126,9 @@ function buildResendUpdates(
   selector: OutboxSelector,
 ): NonNullable<DeliveryUpdates['settled']> {
   const sequencer = new DeliverySequencer();
-  return [...selectDeliveries(state, selector)].flatMap(([id, { problem, ...parts }]) => {
+  return [...selectDeliveries(state, selector)].flatMap(([id, { problem, ...fields }]) => {
     if (problem === undefined) return [];
-    return [{ id, key: parts.key, next: { ...parts, ...sequencer.next(parts.to), hops: 0 } }];
+    return [{ id, key: fields.key, next: { ...fields, ...sequencer.next(fields.to), hops: 0 } }];
   });
 }
 
@@ -146,7 +146,7 @@ function buildDropUpdates(
 /** The access to the actor store that `resend` and `drop` need. */
 interface Store {
   latest(): Promise<HostedActorsState>;
-  commit(type: 'keep', parts: object): Promise<unknown>;
+  commit(type: 'keep', fields: object): Promise<unknown>;
 }
 
 /** How long `resend` works before it responds, in milliseconds. Clients give up after 5 seconds. */
