@@ -34,7 +34,7 @@ const SERVICE_ERRORS = [
  * and the others wait for `cleared`.
  */
 interface Blocker {
-  place: string;
+  blockerKey: string;
   problem: string;
   cleared: Promise<void>;
   end(): void;
@@ -54,7 +54,7 @@ interface Failure {
   /**
    * The key of the blocker that other queues should wait for, or `undefined` if they can proceed.
    */
-  place?: string;
+  blockerKey?: string;
 }
 
 /** What the earlier attempts of one delivery have shown. */
@@ -72,7 +72,7 @@ interface DispatcherEnvironment {
   machine: string;
   /**
    * Commits the outcome of a delivery: acknowledged or rejected. Returns `false` if the sender
-   * can't process the rejection yet. Rejects if ownership was lost.
+   * can't process the rejection yet. Rejects if the commit fails.
    */
   settle(id: string, delivery: Delivery, refusal: string | undefined): Promise<boolean>;
   log: Log;
@@ -167,23 +167,30 @@ export class OutboxDispatcher {
   }
 
   async #run(id: string, queue: Queue, pair: string): Promise<void> {
-    try {
-      // The iterator visits deliveries that are added later and skips deliveries that are removed.
-      for (const delivery of queue.deliveries.values()) {
-        if (this.#hasStopped) break;
-        const response = await this.#deliver(id, delivery, queue);
-        while (this.#isPending(delivery)) {
-          if (await this.#environment.settle(id, delivery, response?.refused))
-            this.#remove(delivery.key);
-          else await sleep(BACKOFF_CAP_MS);
-        }
-      }
-    } catch (error) {
-      // The next owner resumes from the persisted outbox.
-      if (!this.#hasStopped) this.#environment.log(`${id}: ${getErrorMessage(error)}`, 'error');
+    // The iterator visits deliveries that are added later and skips deliveries that are removed.
+    for (const delivery of queue.deliveries.values()) {
+      if (this.#hasStopped) break;
+      const response = await this.#deliver(id, delivery, queue);
+      await this.#settle(id, delivery, response?.refused);
     }
-    for (const key of queue.deliveries.keys()) this.#remove(key);
     this.#queues.delete(pair);
+  }
+
+  /** Commits the outcome of a delivery. A commit can fail while this node stays the owner, so it is retried. */
+  async #settle(id: string, delivery: Delivery, refusal: string | undefined): Promise<void> {
+    const { settle, log } = this.#environment;
+    for (let pauseMs = RETRY_MS; this.#isPending(delivery);) {
+      try {
+        if (await settle(id, delivery, refusal)) return this.#remove(delivery.key);
+        await sleep(BACKOFF_CAP_MS);
+      } catch (error) {
+        // The back end reports its own outages.
+        if (!isRpcError(error) && pauseMs === RETRY_MS)
+          log(`${id}: ${getErrorMessage(error)}`, 'error');
+        await sleep(pauseMs);
+        pauseMs = Math.min(2 * pauseMs, BACKOFF_CAP_MS);
+      }
+    }
   }
 
   /**
@@ -212,16 +219,16 @@ export class OutboxDispatcher {
           return this.#attempt(id, delivery, retryState);
         });
         if (!result) continue;
-        if ('answer' in result) return result.answer;
-        const { problem, place } = result;
-        queue.problem = place === undefined ? problem : undefined;
-        if (ownBlocker && ownBlocker.place !== place) {
+        if ('response' in result) return result.response;
+        const { problem, blockerKey } = result;
+        queue.problem = blockerKey === undefined ? problem : undefined;
+        if (ownBlocker && ownBlocker.blockerKey !== blockerKey) {
           ownBlocker.end();
           ownBlocker = undefined;
         }
-        if (!ownBlocker && place !== undefined) {
-          if (this.#blockers.has(place)) continue;
-          ownBlocker = this.#block(place, problem);
+        if (!ownBlocker && blockerKey !== undefined) {
+          if (this.#blockers.has(blockerKey)) continue;
+          ownBlocker = this.#block(blockerKey, problem);
         }
         if (ownBlocker) ownBlocker.problem = problem;
         await sleep(pauseMs);
@@ -244,18 +251,18 @@ export class OutboxDispatcher {
     }
   }
 
-  #block(place: string, problem: string): Blocker {
-    let isOver = () => {};
+  #block(blockerKey: string, problem: string): Blocker {
+    let onCleared = () => {};
     const blocker: Blocker = {
-      place,
+      blockerKey,
       problem,
-      cleared: new Promise((resolve) => (isOver = resolve)),
+      cleared: new Promise((resolve) => (onCleared = resolve)),
       end: () => {
-        if (this.#blockers.get(place) === blocker) this.#blockers.delete(place);
-        isOver();
+        if (this.#blockers.get(blockerKey) === blocker) this.#blockers.delete(blockerKey);
+        onCleared();
       },
     };
-    this.#blockers.set(place, blocker);
+    this.#blockers.set(blockerKey, blocker);
     return blocker;
   }
 
@@ -278,26 +285,26 @@ export class OutboxDispatcher {
     id: string,
     delivery: Delivery,
     retryState: RetryState,
-  ): Promise<{ answer: DeliveryResponse } | Failure> {
+  ): Promise<{ response: DeliveryResponse } | Failure> {
     const [service, actor] = getBlockerKeys(delivery.to);
     const { hasFailed, wasReachable } = retryState;
     retryState.wasReachable = false;
     try {
       const response = await this.#send(id, delivery);
       return response.waits === undefined
-        ? { answer: response }
-        : { problem: response.waits, place: actor };
+        ? { response }
+        : { problem: response.waits, blockerKey: actor };
     } catch (error) {
       const problem = getErrorMessage(error);
-      if (error instanceof RequestTooLargeError) return { answer: { refused: problem } };
+      if (error instanceof RequestTooLargeError) return { response: { refused: problem } };
       if (!SERVICE_ERRORS.some((name) => isRpcError(error, name))) return { problem };
       retryState.hasFailed = true;
       // If a delivery keeps failing while the service responds to probes, the delivery is at fault.
       retryState.wasReachable = hasFailed && (await this.#probe(delivery));
-      if (!retryState.wasReachable) return { problem, place: service };
+      if (!retryState.wasReachable) return { problem, blockerKey: service };
       // Require a successful probe before and after the attempt, in case the service just recovered.
       const isPermanent = wasReachable && isRpcError(error, 'malformed-request');
-      return isPermanent ? { answer: { refused: problem } } : { problem };
+      return isPermanent ? { response: { refused: problem } } : { problem };
     }
   }
 
