@@ -37,6 +37,7 @@ export function buildPersistedChange(
     beganAt,
     changedAt: timestamp,
     chart,
+    ...(system.lineage && { lineage: system.lineage }),
     ...system.serialize(chart !== undefined),
   };
   const redactedNames = getRedactedNames(module);

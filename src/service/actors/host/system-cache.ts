@@ -1,10 +1,10 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
 import { isRpcError } from '../../../node/api/rpc-error.ts';
-import { isStateMachine } from '../../../node/xstate/internals.ts';
 import type { ActorCommand } from '../actor-requests.ts';
 import { assertWithinStateLimit, createNotOwnerError } from '../errors.ts';
 import { DeliverySequencer } from '../messaging/delivery.ts';
 import type { RejectionCommand } from '../messaging/receive.ts';
+import { createLineage } from '../migration/lineage.ts';
 import { migrateActor, prepareActorRetry, withInitialState } from '../migration/migrate.ts';
 import { decodePayload } from '../serialization.ts';
 import { ActorSystem } from '../system/actor-system.ts';
@@ -210,7 +210,7 @@ export class SystemCache {
 /** Creates the system of a new actor. It counts as changed only if `command` is `start`. */
 function createSystem(
   host: ActorSystemHost,
-  { machine, now }: HostEnvironment,
+  { machine, module, now }: HostEnvironment,
   command: HostCommand | undefined,
 ): ActorSystem {
   const start = command?.type === 'start' ? command : undefined;
@@ -220,6 +220,7 @@ function createSystem(
     start?.hasJournal,
   );
   system.hasChanged = start !== undefined;
+  system.lineage = createLineage(machine, module?.migrate !== undefined);
   return system;
 }
 
@@ -243,13 +244,15 @@ function restoreSystem(
 ): ActorSystem {
   const target = { name, machine, module, charts: state().charts };
   const next = isRetried ? prepareActorRetry(stored, target) : migrateActor(stored, target);
-  const isUnchanged = !isStateMachine(next) && next.persistedActor === stored;
+  const isUnchanged = !next.startsAs && next.persistedActor === stored;
   let system: ActorSystem;
-  if (isStateMachine(next)) system = ActorSystem.create({ ...host, machine: next }, { at: now() });
+  if (next.startsAs)
+    system = ActorSystem.create({ ...host, machine: next.startsAs }, { at: now() });
   else {
     system = ActorSystem.restore(host, next.persistedActor, isUnchanged ? timerContexts : []);
     if (next.entering) system.enter(now(), next.entering);
   }
+  system.lineage = next.lineage;
   if (isUnchanged) return system;
   system.hasChanged = true;
   // Record only this event in the history, even if a state was reentered.

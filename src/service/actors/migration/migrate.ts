@@ -3,6 +3,8 @@ import { type MigratedSystem, migrateSnapshot } from './migrate-snapshot.ts';
 import type { PendingStateEntry } from '../system/enter-states.ts';
 import { type MachineChange, migrateConfigPath, MigrationMismatchError } from './machine-change.ts';
 import type { Charts } from '../store/charts.ts';
+import { applyHook } from './apply-hook.ts';
+import { digestContext, type Lineage, LineageView } from './lineage.ts';
 import { getMachineOutline, type StateOutline } from './machine-outline.ts';
 import { hasNamedElement, RenameChain } from './renames.ts';
 import { getMachineChange } from './versions.ts';
@@ -32,6 +34,9 @@ export interface MigrationTarget {
 /** A persisted actor after migration. */
 export interface MigratedActor {
   persistedActor: PersistedActor;
+  lineage: Lineage | undefined;
+  /** If the actor must enter another state, a copy of the machine that starts in that state. */
+  startsAs?: AnyStateMachine;
   /** The states that the actor and its children must still enter, by `sessionId`. */
   entering?: ReadonlyMap<string, PendingStateEntry>;
   /** See `MigratedSystem` for `enters` and `skips`. */
@@ -40,27 +45,29 @@ export interface MigratedActor {
 }
 
 /**
- * Migrates an actor to the target machine version if another version wrote it. If the module's
- * `migrate` hook selects a state to enter, returns a copy of the machine that starts in that state.
+ * Migrates an actor to the target machine version if another version wrote it.
  *
  * @throws MigrationBlockedError if part of the actor has no match in the new version and `migrate`
- *   doesn't resolve it
+ *   doesn't resolve it, or if a later version's hook changed the actor
  */
-export function migrateActor(
-  actor: PersistedActor,
-  version: MigrationTarget,
-): MigratedActor | AnyStateMachine {
+export function migrateActor(actor: PersistedActor, version: MigrationTarget): MigratedActor {
   // A waiting actor that can resume must be written again, even if a rollback left nothing to migrate.
   if (actor.waits !== undefined) return migrateActor({ ...actor, waits: undefined }, version);
   const { machine, module, charts } = version;
   const migrate = module?.migrate;
   const change = getMachineChange(actor.chart, machine, module, charts);
-  const usesMigrateHook = migrate !== undefined && actor.machineVersion !== machine.version;
-  if (actor.status !== 'active' || (!change && !usesMigrateHook)) return { persistedActor: actor };
+  const isSameVersion = actor.machineVersion === machine.version;
+  if (actor.status !== 'active' || (!change && isSameVersion))
+    return { persistedActor: actor, lineage: actor.lineage };
   const deserialize = (appliedChange = change) =>
     deserializeActorState(machine, actor.text, undefined, (configPath) =>
       appliedChange ? migrateConfigPath(configPath, appliedChange) : configPath,
     );
+  const readContext = () => deserialize().snapshot.context;
+  const versions = new LineageView(actor, machine.version);
+  versions.resolveCopy(() => digestContext(machine, readContext()));
+  const usesMigrateHook = needsHook(versions, version);
+  if (!change && !usesMigrateHook) return { persistedActor: actor, lineage: versions.lineage };
   const original = deserialize();
   let migration: MigratedSystem = { all: original, entering: new Map(), enters: [], skips: [] };
   let problem: MigrationMismatchError | undefined;
@@ -79,11 +86,14 @@ export function migrateActor(
   };
   if (change) tryMigrate(original, change);
   let { context } = original.snapshot;
-  if (migrate && (usesMigrateHook || problem)) {
+  let hasNewContext = false;
+  if (usesMigrateHook || (migrate && problem)) {
     const { value } = migration.all.snapshot;
     const callMigrateHook = (stateValue: StateValue) =>
-      migrate({ value: stateValue, context, version: actor.machineVersion });
-    const next = callMigrateHook(value) ?? {};
+      migrate?.({ value: stateValue, context: readContext(), version: actor.machineVersion });
+    const hookInput = { value, context, readContext, isBlocked: problem !== undefined };
+    const next = applyHook(machine, migrate, versions, hookInput);
+    hasNewContext = next.context !== undefined;
     context = next.context ?? context;
     if (next.renamed !== undefined && next.value !== undefined) {
       throw new Error(
@@ -114,7 +124,8 @@ export function migrateActor(
         migrateWithRenames({ ...otherRenames, ...ownRenames });
     }
     if (next.value !== undefined && (problem || !matchesState(next.value, value))) {
-      return withInitialState(machine, parseStatePath(next.value), context);
+      const startsAs = withInitialState(machine, parseStatePath(next.value), context);
+      return { persistedActor: actor, lineage: versions.lineage, startsAs };
     }
   }
   // Checked last, because `migrate` could only resolve it by reentering a state, which discards the event.
@@ -124,18 +135,25 @@ export function migrateActor(
       `${problem.message}. ${formatMigrationAdvice(problem, migrate !== undefined)}`,
     );
   const isSame =
-    serializeStructure(migration.all) === serializeStructure(original) &&
-    context === original.snapshot.context;
+    !hasNewContext && serializeStructure(migration.all) === serializeStructure(original);
+  const { lineage } = versions;
   const { entering, enters, skips } = migration;
-  if (isSame && entering.size === 0) return { persistedActor: actor, enters, skips };
+  if (isSame && entering.size === 0) return { persistedActor: actor, lineage, enters, skips };
   const next = { ...migration.all, snapshot: { ...migration.all.snapshot, context } };
   const text = serializeActorState(machine, next, 'migrate');
   return {
     persistedActor: { ...actor, value: next.snapshot.value, text },
+    lineage,
     entering,
     enters,
     skips,
   };
+}
+
+/** Returns whether the hook must run, even if everything in the actor has a match. */
+function needsHook(versions: LineageView, { module }: MigrationTarget): boolean {
+  if (versions.laterChanges.length > 0) return true;
+  return module?.migrate !== undefined && versions.formatVersion !== versions.own.version;
 }
 
 /**
@@ -184,8 +202,9 @@ function collectMissingStateRenames(
 export function needsEagerMigration(actor: PersistedActor, version: MigrationTarget): boolean {
   const { machine, module, charts } = version;
   if (actor.status !== 'active') return false;
-  const usesMigrateHook = module?.migrate !== undefined && actor.machineVersion !== machine.version;
-  if (usesMigrateHook || actor.waits !== undefined) return true;
+  if (actor.waits !== undefined) return true;
+  const isSameVersion = actor.machineVersion === machine.version;
+  if (!isSameVersion && needsHook(new LineageView(actor, machine.version), version)) return true;
   const change = getMachineChange(actor.chart, machine, module, charts);
   if (!change) return false;
   try {
@@ -246,16 +265,17 @@ function getDelayedEventTypes({ timers }: MigratedSystem['all']): string[] {
  *
  * @throws Error if the actor cannot resume
  */
-export function prepareActorRetry(
-  actor: PersistedActor,
-  version: MigrationTarget,
-): MigratedActor | AnyStateMachine {
+export function prepareActorRetry(actor: PersistedActor, version: MigrationTarget): MigratedActor {
   if (actor.before) return migrateActor(actor.before, version);
   const { machine, module } = version;
   const { context, value } = deserializeActorState(machine, actor.text).snapshot;
-  const next = module?.migrate?.({ value, context, version: actor.machineVersion });
-  const stateValue = next?.value ?? next?.renamed ?? value;
-  return withInitialState(machine, parseStatePath(stateValue), next?.context ?? context);
+  const readContext = () => deserializeActorState(machine, actor.text).snapshot.context;
+  const versions = new LineageView(actor, machine.version);
+  const hookInput = { value, context, readContext, isBlocked: true };
+  const next = applyHook(machine, module?.migrate, versions, hookInput);
+  const stateValue = parseStatePath(next.value ?? next.renamed ?? value);
+  const startsAs = withInitialState(machine, stateValue, next.context ?? context);
+  return { persistedActor: actor, lineage: versions.lineage, startsAs };
 }
 
 /** The fields of a state node config that determine its initial state. */

@@ -1,4 +1,3 @@
-import { isStateMachine } from '../../../node/xstate/internals.ts';
 import type { ReplicatedActorsState } from '../host/host-environment.ts';
 import type { Delivery } from '../store/deliveries.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
@@ -96,7 +95,7 @@ function predictOutcome(actor: PersistedActor, version: MigrationTarget) {
   const none: readonly string[] = [];
   try {
     const next = migrateActor(actor, version);
-    if (isStateMachine(next)) return { enters: ['the state that migrate returns'], skips: none };
+    if (next.startsAs) return { enters: ['the state that migrate returns'], skips: none };
     return { enters: next.enters ?? none, skips: next.skips ?? none };
   } catch (error) {
     return { enters: none, skips: none, waits: getErrorMessage(error) };
