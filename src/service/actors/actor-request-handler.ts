@@ -146,6 +146,7 @@ export class ActorRequestHandler {
     const { now } = this.#backend;
     const deadline = now() + SHUTDOWN_GRACE_MS;
     while (this.#activeRequestCount > 0 && now() < deadline) await waitBeforeRetry();
+    await this.#session?.host.drain();
   }
 
   stop(): void {

@@ -5,6 +5,7 @@ import type { Limit } from '../machine-module.ts';
 import { runWithErrorBoundary } from '../../../node/runtime/error-boundary.ts';
 import { type AsyncContext, captureContext } from '../system/effects/async-context.ts';
 import type { SideEffect } from '../system/side-effects.ts';
+import { thisProcess } from './crash-loops/this-process.ts';
 import { PromiseMetrics } from './promise-metrics.ts';
 import type { HostEnvironment } from './host-environment.ts';
 
@@ -68,6 +69,7 @@ export class EffectRunner {
     }
     const onExit = (exitCause: number | string) => {
       log(`${actor}: "${name}" is terminating the process ${formatExitCause(exitCause)}`, 'error');
+      thisProcess.wasTerminatedByWork = true;
       this.#exitRecords.add(key, exitCause);
     };
     return runWithErrorBoundary({ take: fail, onExit }, run);

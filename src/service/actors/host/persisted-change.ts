@@ -40,6 +40,8 @@ export function buildPersistedChange(
     ...(system.lineage && { lineage: system.lineage }),
     ...system.serialize(chart !== undefined),
   };
+  // The records of restarts last only as long as the actor has work that a new owner would restart.
+  if (before?.restarts && (actor.dueAt ?? Infinity) <= timestamp) actor.restarts = before.restarts;
   const redactedNames = getRedactedNames(module);
   actor.text = maskRecordedErrors(actor.text, redactedNames);
   if (actor.status === 'error') actor.before = before?.before ?? before;

@@ -1,10 +1,11 @@
 import type { AnyMachineSnapshot } from 'xstate';
-import { isRpcError, type RpcError } from '../../../node/api/rpc-error.ts';
+import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import { MAX_STEPS } from '../system/actor-interceptor.ts';
 import type { ActorSystem } from '../system/actor-system.ts';
 import type { ContextRunner } from '../system/effects/async-context.ts';
 import { MigrationBlockedError } from '../system/restore.ts';
 import { type EffectEvent, getErrorMessage } from '../system/side-effects.ts';
+import type { CrashLoopGuard } from './crash-loops/crash-loop-guard.ts';
 import type { ActorUpdate, HostEnvironment } from './host-environment.ts';
 import { Inbox, type InboxRouter } from './inbox.ts';
 import { logRateLimited } from './rate-limited-log.ts';
@@ -33,17 +34,20 @@ export class TurnRunner {
   readonly #systems: SystemCache;
   readonly #inboxes: InboxRouter;
   readonly #runInContext: ContextRunner;
+  readonly #guard: CrashLoopGuard;
 
   constructor(
     environment: HostEnvironment,
     systems: SystemCache,
     inboxes: InboxRouter,
     runInContext: ContextRunner,
+    guard: CrashLoopGuard,
   ) {
     this.#environment = environment;
     this.#systems = systems;
     this.#inboxes = inboxes;
     this.#runInContext = runInContext;
+    this.#guard = guard;
   }
 
   /** Runs one step of an actor: catches up, calls `update`, commits, and starts side effects. */
@@ -54,6 +58,13 @@ export class TurnRunner {
   ): Promise<AnyMachineSnapshot> {
     const { id, hasCaughtUp } = turn;
     const { command } = options;
+    if (this.#guard.isInterrupted(id) && !(await this.#guard.admit(id))) {
+      // A read doesn't wait for the actor. It falls back to the stored state.
+      throw new RpcError(
+        command?.type === 'wake' ? 'abort' : 'temporarily-unavailable',
+        `Actor "${id}" is waiting to restart because the process ended repeatedly while the actor was running. Retry later.`,
+      );
+    }
     let system = this.#systems.load(id, command);
     if (command?.type === 'retry') system.fireTimers(this.#environment.now());
     else if (
@@ -72,6 +83,7 @@ export class TurnRunner {
       options,
     );
     turn.hasCaughtUp = true;
+    this.#guard.afterStep(id);
     return snapshot;
   }
 
@@ -100,12 +112,15 @@ export class TurnRunner {
   async wake(turn: Turn): Promise<boolean> {
     const { id } = turn;
     try {
+      // The guard wakes the actor again when its trial begins.
+      if (this.#guard.isInterrupted(id) && !(await this.#guard.admit(id))) return true;
       if (this.#exists(id)) await this.#catchUp(id, this.#systems.load(id));
     } catch (error) {
       if (isRpcError(error, 'temporarily-unavailable')) return false;
       await this.#report(id, error);
       if (error instanceof RejectedWriteError) await this.#failActor(turn, error);
     }
+    this.#guard.afterStep(id);
     return true;
   }
 

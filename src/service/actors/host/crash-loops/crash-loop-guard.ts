@@ -1,0 +1,237 @@
+import { isRpcError } from '../../../../node/api/rpc-error.ts';
+import type { PersistedActor, Restart } from '../../system/persisted-actor.ts';
+import { stringifyStateValue } from '../../system/states.ts';
+import type { HostEnvironment } from '../host-environment.ts';
+import { logRateLimited } from '../rate-limited-log.ts';
+import {
+  buildFailedActor,
+  countStrikes,
+  divideSuspects,
+  FIRST_TRIAL_MS,
+  getImmediateRole,
+  getTrialMs,
+  markAsPassed,
+  MAX_STRIKES,
+  type Restarts,
+  type Role,
+  WATCH_MS,
+} from './restart-records.ts';
+import { StallDetector } from './stall-detector.ts';
+import { createProcessId, thisProcess } from './this-process.ts';
+
+const RETRY_MS = 1000;
+
+/** A shutdown waits this long for the records to be removed. */
+const MAX_DRAIN_MS = 2000;
+
+type Change = (restarts: Restarts) => Restarts | undefined;
+
+const forget: Change = () => undefined;
+
+/** What the guard needs from the host's queue of turns. */
+export interface ActorQueue {
+  /** Runs a function in a turn of the actor. */
+  run(id: string, operation: () => Promise<void>): Promise<void>;
+  /** Starts the actor's work as soon as storage is available. */
+  wake(id: string): void;
+}
+
+/**
+ * Finds the actor whose promise, callback, action, or timer keeps killing or stalling the process.
+ *
+ * A dying process can't record anything, so the guard commits a `Restart` record before it resumes
+ * an actor's work. It removes the records if the work ends, runs for `WATCH_MS`, or is stopped by a
+ * graceful shutdown. A record that a later owner finds therefore stands for a crash.
+ *
+ * A crash interrupts all running work, so it proves nothing about one actor. Suspects restart in
+ * groups, one trial at a time, and each crash divides the group that was on trial. An actor that
+ * passes its trial keeps running, and restarts at once after the next crash. Only a crash during
+ * the trial of a single actor is a strike against it. The delay before that trial doubles with
+ * each strike, so crashes that have another cause fall into the delay instead.
+ */
+export class CrashLoopGuard {
+  readonly #environment: HostEnvironment;
+  readonly #queue: ActorQueue;
+  readonly #stalls: StallDetector;
+  readonly #startedAt: number;
+  /** The suspects that wait for their trial, and their earlier restarts. */
+  readonly #held = new Map<string, Restarts>();
+  /** The suspects whose next turn begins their trial. */
+  readonly #released = new Map<string, Role>();
+  /** The timer of each actor that has a record of this host. */
+  readonly #watched = new Map<string, unknown>();
+  /** The actors whose trial is in progress. */
+  readonly #onTrial = new Set<string>();
+  /** The next trial's timer, during the delay before it. */
+  #delay: unknown;
+  /** The groups that remain from the last division of the held suspects. */
+  #groups: string[][] = [];
+  #hasStopped = false;
+
+  constructor(environment: HostEnvironment, queue: ActorQueue) {
+    this.#environment = environment;
+    this.#queue = queue;
+    this.#stalls = new StallDetector(environment, () => this.#watched.size > 0);
+    this.#startedAt = environment.now();
+  }
+
+  /** Returns whether `admit` must be called before this actor is loaded. */
+  isInterrupted(id: string): boolean {
+    const actor = this.#environment.state().actors.get(id);
+    if (actor?.dueAt === undefined) return false;
+    const { dueAt, changedAt = 0, waits } = actor;
+    const isFromEarlierOwner = dueAt <= this.#startedAt && changedAt < this.#startedAt;
+    return isFromEarlierOwner && waits === undefined && !this.#watched.has(id);
+  }
+
+  /** Records that an actor's work restarts, or fails the actor. Returns `false` if it must wait. */
+  async admit(id: string): Promise<boolean> {
+    const actor = this.#environment.state().actors.get(id) as PersistedActor;
+    if (this.#held.has(id)) return false;
+    if (this.#hasStopped) return true;
+    // This process is still alive, so it only lost ownership, for example in a database outage.
+    const restarts = (actor.restarts ?? []).filter(([process]) => process !== thisProcess.id);
+    if (countStrikes(restarts) >= MAX_STRIKES) return this.#fail(id, actor);
+    const role = this.#released.get(id) ?? getImmediateRole(restarts);
+    if (role === undefined) {
+      this.#held.set(id, restarts);
+      const text = 'Restart delayed because the process keeps ending while this actor is running';
+      logRateLimited(this.#environment, id, text, 'warning');
+      this.#scheduleTrial();
+      return false;
+    }
+    const record: Restart = [thisProcess.id, role];
+    if (role !== 'watched') this.#onTrial.add(id);
+    try {
+      await this.#write(id, actor, [...restarts, record]);
+    } catch (error) {
+      if (!this.#released.has(id)) this.#endTrial(id);
+      throw error;
+    }
+    this.#released.delete(id);
+    if (role === 'watched') this.#watch(id, WATCH_MS, forget);
+    else this.#watch(id, getTrialMs(restarts), markAsPassed);
+    return true;
+  }
+
+  /** Must be called after each step. Stops watching an actor whose work has ended. */
+  afterStep(id: string): void {
+    if (!this.#watched.has(id) && !this.#released.has(id)) return;
+    if (this.#environment.state().actors.get(id)?.restarts) return;
+    this.#environment.clock.clearTimeout(this.#watched.get(id));
+    this.#watched.delete(id);
+    this.#released.delete(id);
+    this.#endTrial(id);
+  }
+
+  /** Removes this host's records before a graceful shutdown. */
+  async drain(): Promise<void> {
+    this.#hasStopped = true;
+    if (thisProcess.wasTerminatedByWork) return;
+    // An actor that is being admitted is not watched yet, but it can be on trial.
+    const ids = new Set([...this.#watched.keys(), ...this.#onTrial]);
+    const updates = Promise.allSettled([...ids].map((id) => this.#update(id, forget)));
+    const { clock } = this.#environment;
+    await new Promise<void>((resolve) => {
+      const timer = clock.setTimeout(resolve, MAX_DRAIN_MS);
+      void updates.then(() => resolve(clock.clearTimeout(timer)));
+    });
+  }
+
+  stop(): void {
+    const { clock } = this.#environment;
+    this.#hasStopped = true;
+    if (this.#stalls.stop()) thisProcess.id = createProcessId();
+    for (const timer of [this.#delay, ...this.#watched.values()]) clock.clearTimeout(timer);
+    this.#watched.clear();
+  }
+
+  /** Changes an actor's records after a delay, and keeps watching it if any remain. */
+  #watch(id: string, delayMs: number, change: Change): void {
+    if (this.#hasStopped) return void this.#update(id, forget).catch(() => {});
+    const onTimer = async () => {
+      try {
+        await this.#update(id, change);
+      } catch {
+        if (!this.#hasStopped) this.#watch(id, RETRY_MS, change);
+        return;
+      }
+      if (this.#watched.has(id) && !this.#hasStopped) this.#watch(id, WATCH_MS, forget);
+      this.#endTrial(id);
+    };
+    this.#watched.set(id, this.#environment.clock.setTimeout(onTimer, delayMs));
+    this.#stalls.start();
+  }
+
+  #update(id: string, change: Change): Promise<void> {
+    return this.#queue.run(id, async () => {
+      const actor = this.#environment.state().actors.get(id);
+      if (actor?.restarts) await this.#write(id, actor, change(actor.restarts));
+      this.afterStep(id);
+    });
+  }
+
+  async #write(id: string, stored: PersistedActor, restarts: PersistedActor['restarts']) {
+    const { restarts: _, ...fields } = stored;
+    const actor = { ...fields, version: stored.version + 1, ...(restarts && { restarts }) };
+    await this.#keep(id, actor);
+  }
+
+  /** If the database refuses the actor's row for good, the actor's next step reports that. */
+  async #keep(id: string, actor: PersistedActor): Promise<void> {
+    try {
+      await this.#environment.keep({ id, actor });
+    } catch (error) {
+      if (isRpcError(error)) throw error;
+    }
+  }
+
+  async #fail(id: string, stored: PersistedActor): Promise<true> {
+    const message = `The process exited or stalled ${MAX_STRIKES} times in a row right after it restarted this actor's promises, callbacks, actions, or timers`;
+    const { machine, now, log } = this.#environment;
+    await this.#keep(id, buildFailedActor(machine, stored, new Error(message), now()));
+    const where = stringifyStateValue(stored.value);
+    log(
+      `${id}: Actor failed in state "${where}" and stays failed until you retry or delete it: ${message}`,
+      'error',
+    );
+    return true;
+  }
+
+  #endTrial(id: string): void {
+    if (this.#onTrial.delete(id)) this.#scheduleTrial();
+  }
+
+  #scheduleTrial(): void {
+    const isBusy = this.#hasStopped || this.#delay !== undefined || this.#onTrial.size > 0;
+    if (isBusy || this.#held.size === 0) return;
+    const group = this.#groups.shift();
+    if (group) return this.#beginTrial(group);
+    // The other suspects of this takeover are found in the meantime.
+    this.#after(FIRST_TRIAL_MS, () => {
+      this.#groups = divideSuspects(this.#held);
+      this.#scheduleTrial();
+    });
+  }
+
+  #beginTrial(group: string[]): void {
+    const restarts = this.#held.get(group[0] as string) ?? [];
+    this.#after((2 ** countStrikes(restarts) - 1) * getTrialMs(restarts), () => {
+      // An actor that was found late began its trial during the delay.
+      if (this.#onTrial.size > 0) return void this.#groups.unshift(group);
+      for (const id of group) {
+        this.#held.delete(id);
+        this.#released.set(id, group.length);
+        this.#onTrial.add(id);
+      }
+      for (const id of group) this.#queue.wake(id);
+    });
+  }
+
+  #after(delayMs: number, run: () => void): void {
+    this.#delay = this.#environment.clock.setTimeout(() => {
+      this.#delay = undefined;
+      if (!this.#hasStopped) run();
+    }, delayMs);
+  }
+}
