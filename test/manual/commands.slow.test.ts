@@ -29,7 +29,7 @@ const QUICK_PAGES = new Set([
 
 /** Commands that need more processes, other hosts, or earlier runs. Their own tests cover them. */
 const NEEDS_MORE =
-  /maelstate (member|worker|(test|explore) .*--nats)| store\/\w+\/\d|HOST(?!:4222)|:\/\/(?!HOST:4222|127\.0\.0\.1:428|localhost:428)|--postgres/;
+  /maelstate (member|worker|(test|explore) .*--nats)| store\/(\w+\/\d|wrong)|HOST(?!:4222)|:\/\/(?!HOST:4222|127\.0\.0\.1:428|localhost:428)|--postgres/;
 
 const NAMES_CLONE_FILE = / (bin|machines|test)(\/|$)/;
 
@@ -62,7 +62,7 @@ const places = {
     base: clones,
     executable: join(root, 'bin/maelstate'),
     prepare: (folder: string) => prepareClone(folder, []),
-    /** Omits the commands whose output `readme.test.ts` compares. */
+    /** Omits the commands whose output `output.slow.test.ts` compares. */
     select(page: string): string[] {
       const compared = new Set(parseExamples(readPage(page)).map(({ command }) => command));
       return getCommands(page).filter((command) => !compared.has(bypassNpx(command)));

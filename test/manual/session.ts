@@ -8,11 +8,13 @@ const CLIENT = /^(until )?curl |^npx maelstate (request|status|retry|plan|backup
 
 /** Flags that make a command finish quickly and without a browser. A repeated flag overrides. */
 const SHORTENING_FLAGS: Record<string, string> = {
-  test: '--time-limit 2 --quiet-time 1',
-  challenge: '--time-limit 1 --quiet-time 1',
+  test: '--time-limit 2',
+  challenge: '--time-limit 1',
   explore: '--runs 20 --seed 1 --jobs 1 --shrink-time 1',
   play: '-o player.html',
 };
+
+const CURL_TIMEOUT = 28;
 
 /** The result of a documented command. */
 export interface CommandResult {
@@ -40,12 +42,15 @@ export class Session {
 
   async run(command: string): Promise<CommandResult> {
     this.#port ||= await findFreePort();
+    const [, backup] = / --backup (\S+)/.exec(command) ?? [];
+    if (backup) await this.run(`npx maelstate backup --out ${backup}`);
     if (/^npx maelstate (run|serve)\b/.test(command)) return this.#startService(command);
     if (CLIENT.test(command)) await this.#startServiceFor(command);
     const { process, result } = this.#spawn(this.#rewrite(command));
     await once(process, 'close');
     if (command.includes('kill -9 PID')) await this.#startService(this.#service?.command ?? '');
-    return { ...result, status: process.exitCode };
+    const isOpenStream = command.includes('curl -N') && process.exitCode === CURL_TIMEOUT;
+    return { ...result, status: isOpenStream ? 0 : process.exitCode };
   }
 
   async stop(): Promise<void> {
@@ -66,6 +71,7 @@ export class Session {
     return command
       .replace(/(?= -- | > |$)/, () => ` ${flags.join(' ')}`)
       .replace('npx maelstate', this.#executable)
+      .replace('0.0.0.0', '127.0.0.1')
       .replace('curl -N', 'curl -N --max-time 1')
       .replace(/--inspect\b(?!=)/, `--inspect=ws://${address}`)
       .replaceAll(/(localhost|127\.0\.0\.1):428\d/g, address)
