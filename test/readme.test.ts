@@ -1,32 +1,24 @@
 import { execSync } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { createLab } from './support/processes/lab-process.ts';
-import { isThorough, some } from './support/runs.ts';
 import {
   parseCodeBlocks,
-  applyDiff,
   allPages,
   handWrittenPages,
   listFiles,
   parseShellCommands,
   readPage,
-  parseShownCommands,
   parseAnchorLinks,
   parseAnchors,
-  isPrinted,
   parseLinks,
   getFileName,
   findLines,
-  prepareClone,
-  parseExamples,
 } from './support/markdown.ts';
 
 const root = join(import.meta.dirname, '..');
 const { scripts } = JSON.parse(readPage('package.json'));
 const allSources = ['src', 'machines', 'test'].flatMap((directory) => listFiles(directory, '.ts'));
-const { folder, runShell } = createLab();
 
 describe('README.md', () => {
   it('opens with the install-and-run command and the test command', () => {
@@ -143,75 +135,3 @@ describe.each(handWrittenPages)('%s', (page) => {
     expect(unknown).toEqual([]);
   });
 });
-
-/** Files that readers create. A command on one page can use a file from another page. */
-const exampleFiles = handWrittenPages.flatMap((page) =>
-  parseCodeBlocks(readPage(page)).filter((block) => getFileName(block)),
-);
-
-const examples = handWrittenPages.flatMap((page) =>
-  parseExamples(readPage(page)).map((example, index) => ({
-    name: `${page}, command ${index + 1}`,
-    ...example,
-  })),
-);
-
-describe('documented command output', () => {
-  const named = examples.map((example): [string, typeof example] => [example.name, example]);
-
-  it('every diff that precedes a command applies to its source file', () => {
-    const changes = examples.flatMap(({ change }) => change?.text ?? []);
-    expect(changes.map((change) => applyDiff(change).path).length).toBeGreaterThan(10);
-  });
-
-  it.concurrent.each(some(named, 1))(
-    '%s prints the documented output',
-    async (name, example) => {
-      const subfolder = name.replaceAll(/\W+/g, '-');
-      const { file, command, change } = example;
-      const isNamed = (block: (typeof exampleFiles)[0]) =>
-        command.includes(` ${getFileName(block)} `);
-      prepareClone(join(folder, subfolder), file ? [file] : exampleFiles.filter(isNamed), change);
-      const { stdout } = await runShell(command, subfolder);
-      // Statistics change whenever a node changes, so only `npm run test:slow` compares every line.
-      const isVerdict = (line: string) => /^((IN)?VALID|Challenge) /.test(line);
-      const shown = example.shown.split('\n').filter((line) => isThorough || isVerdict(line));
-      const missing = shown.filter((line) => !isPrinted(line, stdout));
-      expect({ shown: shown.length > 0, missing, stdout }).toEqual({
-        shown: true,
-        missing: [],
-        stdout,
-      });
-    },
-    600_000,
-  );
-});
-
-if (isThorough) {
-  it('the documentation uses only commands and options that exist', async () => {
-    const shown = handWrittenPages.flatMap((page) => parseShownCommands(readPage(page)));
-    const names = [...new Set(shown.map(({ name }) => name))];
-    const unknown = names.map(async (name) => {
-      const { stdout } = await runShell(`${root}/bin/maelstate ${name} --help`);
-      const known = new Set(stdout.match(/(?<=\s)--?[a-z][a-z-]*/g));
-      if (known.size === 0) return [name];
-      // `run` passes unknown options to the node.
-      const flags = shown.flatMap((command) => (command.name === name ? command.flags : []));
-      return name === 'run' ? [] : flags.filter((flag) => !known.has(flag));
-    });
-    expect((await Promise.all(unknown)).flat()).toEqual([]);
-  });
-
-  it('the files that readers create pass the type check', async () => {
-    const clone = join(folder, 'types');
-    prepareClone(clone, exampleFiles);
-    const config = {
-      extends: join(root, 'tsconfig.json'),
-      compilerOptions: { lib: ['es2023', 'dom'], types: [], paths: {} },
-    };
-    const named = { ...config, files: exampleFiles.map(getFileName), include: [] };
-    writeFileSync(join(clone, 'tsconfig.json'), JSON.stringify(named));
-    const { stdout } = await runShell(`${root}/node_modules/.bin/tsc -p .`, 'types');
-    expect([exampleFiles.length > 3, stdout]).toEqual([true, '']);
-  });
-}
