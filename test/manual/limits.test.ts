@@ -54,7 +54,7 @@ const limits: Row[] = [
   ['values in an event', 'MAX_EVENT_GROWTH'],
   ['data in a response', 'display.ts:MAX_GROWTH'],
   ['Internal steps per event', 'MAX_STEPS'],
-  ['Actors per list page', 'list-actors.ts:limit', 'actor-requests.ts:maximum'],
+  ['Actors per list page', 'DEFAULT_LIST_LIMIT', 'actor-requests.ts:maximum'],
   ['Last-Event-ID', 'MAX_CHANGES', 'change-feed.ts:MAX_LENGTH'],
   ['Event size', 'delivery.ts:MAX_BYTES'],
   ['Chain of events', 'MAX_HOPS'],
