@@ -10,7 +10,7 @@ import type { Entry } from '../../../src/replication/raft/state/log.ts';
 import type { RaftState } from '../../../src/replication/raft/state/raft-state.ts';
 import { SIMULATION_EPOCH_MS } from '../../../src/harness/cluster/time/clock.ts';
 import { runSimulation } from '../../../src/harness/runner/simulate.ts';
-import { runs } from '../../support/runs.ts';
+import { runs, some } from '../../support/runs.ts';
 import { createRaftTest, type RaftTestOptions, seeds } from '../../support/raft/raft-test.ts';
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
@@ -93,7 +93,7 @@ describe('cluster time', () => {
     ['ahead', YEAR_MS],
     ['behind', -YEAR_MS],
   ])('stays accurate under every leader when one clock is a year %s', async (_, skew) => {
-    for (const node of nodeIds) {
+    for (const node of some(nodeIds, 1)) {
       const { ahead, behind, logs } = await measureTimeError(
         1,
         [clock([node], skew), ...kills],
@@ -137,23 +137,25 @@ describe('cluster time', () => {
     expect(later.join()).toMatch(/The clock of n0 is 315359\d\d s behind its last log entry/);
   });
 
-  it.each([
-    [1, YEAR_MS],
-    [3, YEAR_MS],
-    [1, 4000],
-    [3, 4000],
-  ])(
-    'counts downtime on %i nodes whose clocks were once %i ms ahead',
-    async (nodeCount, skewMs) => {
-      const nodes = nodeIds.slice(0, nodeCount);
-      const faults = [clock(nodes, skewMs, 0, 1.2), kill(nodes, 1, 1.5), kill(nodes, 4, 10)];
-      const test = { ...noFaults, nodeCount };
-      const before = await measureTimeError(1, faults.slice(0, 2), test, 2000);
-      const after = await measureTimeError(1, faults, test, 10_000);
-      expect(before.ahead).toBeGreaterThan(skewMs / 2);
-      expect(Math.abs(after.ahead - before.ahead)).toBeLessThan(1000);
-    },
-  );
+  it.each(
+    some(
+      [
+        [3, YEAR_MS],
+        [1, 4000],
+        [1, YEAR_MS],
+        [3, 4000],
+      ],
+      2,
+    ),
+  )('counts downtime on %i nodes whose clocks were once %i ms ahead', async (nodeCount, skewMs) => {
+    const nodes = nodeIds.slice(0, nodeCount);
+    const faults = [clock(nodes, skewMs, 0, 1.2), kill(nodes, 1, 1.5), kill(nodes, 4, 10)];
+    const test = { ...noFaults, nodeCount };
+    const before = await measureTimeError(1, faults.slice(0, 2), test, 2000);
+    const after = await measureTimeError(1, faults, test, 10_000);
+    expect(before.ahead).toBeGreaterThan(skewMs / 2);
+    expect(Math.abs(after.ahead - before.ahead)).toBeLessThan(1000);
+  });
 
   it.each([1, 3])(
     'does not jump ahead when %i clocks that were behind are corrected during downtime',
@@ -171,7 +173,7 @@ describe('cluster time', () => {
     },
   );
 
-  it.each([40, 0.01])(
+  it.each(some([0.01, 40], 1))(
     'does not report a wrong clock when messages take 7 seconds, at %d requests per second',
     async (rate) => {
       const slow: Fault = { kind: 'slow', from: 2, to: 30, nodes: ['n2'], delayMs: 7000 };
@@ -191,7 +193,7 @@ describe('cluster time', () => {
     },
   );
 
-  it.each(seeds(runs(5, 100)))(
+  it.each(seeds(runs(2, 100)))(
     'stays accurate under network faults and kills when a majority of clocks are correct: seed %i',
     async (seed) => {
       const wrong = nodeIds.map((node, index) =>

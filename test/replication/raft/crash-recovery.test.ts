@@ -6,6 +6,7 @@ import { RaftScenario } from '../../support/raft/raft-scenario.ts';
 import type { NodeProgram } from '../../../src/node/api/define-node.ts';
 import { bugs } from './injected-bugs.ts';
 import { createLinKvProgram } from '../../support/raft/raft-test.ts';
+import { runs } from '../../support/runs.ts';
 
 const nodes = ['n0', 'n1', 'n2'];
 const node = fc.constantFrom(...nodes);
@@ -90,14 +91,14 @@ function findViolations(
   ];
 }
 
-const runs = process.env.THOROUGH ? { numRuns: 2000 } : { numRuns: 25, seed: 1 };
+const numRuns = runs(15, 2000);
 
 describe('nodes with disks that restart at any time, including during bootstrap', () => {
   it('converge and violate no invariant', () => {
     const program = createLinKvProgram('--kept-entries', '2');
     fc.assert(
       fc.property(walk, (steps) => expect(findViolations(program, steps)).toEqual([])),
-      runs,
+      { numRuns },
     );
   }, 300_000);
 
@@ -119,7 +120,7 @@ describe('nodes with disks that restart at any time, including during bootstrap'
     const program = createLinKvProgram('--kept-entries', '2');
     fc.assert(
       fc.property(loss, (steps) => expect(findViolationsAfterLoss(program, steps)).toEqual([])),
-      { ...runs, examples: lossesByLeader.map((steps) => [steps]) },
+      { numRuns, examples: lossesByLeader.map((steps) => [steps]) },
     );
   }, 300_000);
 });

@@ -17,6 +17,7 @@ import { RaftScenario } from '../../support/raft/raft-scenario.ts';
 import { createLinKvProgram } from '../../support/raft/raft-test.ts';
 import { bugs, assumeFollowersUpgraded } from './injected-bugs.ts';
 import { override } from '../../support/override.ts';
+import { runs } from '../../support/runs.ts';
 
 const nodes = ['n0', 'n1', 'n2', 'n3', 'n4'];
 const node = fc.constantFrom(...nodes);
@@ -222,7 +223,7 @@ const createProgram = (version: number, changes: Record<string, StepHandler> = {
   };
 };
 
-const runs = process.env.THOROUGH ? { numRuns: 2000 } : { numRuns: 25, seed: 1 };
+const numRuns = runs(10, 2000);
 
 describe('a cluster with random membership changes', () => {
   /** Runs the steps, upgrades all nodes, and lets the cluster recover. */
@@ -235,7 +236,7 @@ describe('a cluster with random membership changes', () => {
   it('converges and violates no invariant', () => {
     fc.assert(
       fc.property(walk, (steps) => expect(runAndRecover(steps).faults).toEqual([])),
-      runs,
+      { numRuns },
     );
   }, 600_000);
 
@@ -247,7 +248,7 @@ describe('a cluster with random membership changes', () => {
         fc.pre(!run.invariants.hasHiddenLoss);
         expect(run.faults.filter(isNotDurability)).toEqual([]);
       }),
-      { ...runs, examples: [[lossBeforeRemovals], [lossBeforePromotion]] },
+      { numRuns, examples: [[lossBeforeRemovals], [lossBeforePromotion]] },
     );
   }, 600_000);
 

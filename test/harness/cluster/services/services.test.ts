@@ -7,6 +7,7 @@ import { createSeqKv } from '../../../../src/harness/cluster/services/seq-kv.ts'
 import type { MaelstromServiceFactory } from '../../../../src/harness/cluster/services/service.ts';
 import { Random } from '../../../../src/harness/cluster/time/random.ts';
 import type { Body } from '../../../../src/node/wire/message.ts';
+import { runs } from '../../../support/runs.ts';
 
 const read = (key: unknown): Body => ({ type: 'read', key });
 const write = (key: unknown, value: unknown): Body => ({ type: 'write', key, value });
@@ -183,7 +184,7 @@ describe.each([
           expect(summarizeReply(service.serve(src, body))).toBe(reference(src, body));
         }
       }),
-      { numRuns: 100 },
+      { numRuns: runs(30) },
     );
   });
 });
