@@ -15,7 +15,7 @@ const checkLines = (lines: string[], workload = 'broadcast') => {
 };
 
 // test/harness/checkers/conformance.test.ts checks every recorded history.
-describe('lab check on histories recorded by Maelstrom', () => {
+describe('maelstate check on histories recorded by Maelstrom', () => {
   it.each([
     ['partition-recovers', 'broadcast', 0, /^VALID[^]*\n\nEverything looks good!/],
     ['drops-every-7th-value', 'broadcast', 1, /^INVALID[^]*\n\nAnalysis invalid!/],
@@ -38,7 +38,7 @@ describe('lab check on histories recorded by Maelstrom', () => {
   });
 });
 
-describe('lab check on the history of an interrupted test', () => {
+describe('maelstate check on the history of an interrupted test', () => {
   const lines = readFileSync(getHistoryPath('partition-recovers'), 'utf8').trimEnd().split('\n');
 
   it('reports UNKNOWN and no lost values when the final reads are missing', async () => {
@@ -90,7 +90,7 @@ const deeplyNestedEvent = createEvent({ value: 'X' }).replace(
   '['.repeat(20_000) + ']'.repeat(20_000),
 );
 
-describe('lab check on histories in other common formats', () => {
+describe('maelstate check on histories in other common formats', () => {
   const events = (list: string) => [
     `{:type :invoke, :value [[:append :x 1]]}`,
     `{:type :ok, :value [[:append :x 1]]}`,
@@ -167,7 +167,7 @@ describe('lab check on histories in other common formats', () => {
   });
 });
 
-describe('lab check on an invalid history', () => {
+describe('maelstate check on an invalid history', () => {
   it.each([
     ['broadcast', 'invalid JSON', [createEvent({}), 'nonsense'], /line 2: .*not valid JSON/],
     [
@@ -276,7 +276,7 @@ describe('lab check on an invalid history', () => {
   });
 });
 
-describe('lab check on a run directory', () => {
+describe('maelstate check on a run directory', () => {
   it('uses the workload that was saved with the run', async () => {
     const bin = join(import.meta.dirname, '../../../bin/lin-kv');
     const test = [

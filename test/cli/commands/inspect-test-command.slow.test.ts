@@ -26,7 +26,7 @@ function readStoredRecords(directory: string) {
   };
 }
 
-describe('lab test --inspect', () => {
+describe('maelstate test --inspect', () => {
   it('streams every node to a viewer, saves the records, and continues when the viewer exits', async () => {
     const viewer = await startSink();
     const started = lab.start(

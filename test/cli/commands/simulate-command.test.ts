@@ -19,7 +19,7 @@ const getRowText = (stdout: string, name: string) =>
 /** Returns a printed test command without the executable name. */
 const getCommandArgs = (command: string) => command.slice(command.indexOf(' test ') + 1);
 
-describe('lab test --simulate', () => {
+describe('maelstate test --simulate', () => {
   let first: Awaited<ReturnType<typeof run>>;
   let firstTrace: string[];
   beforeAll(async () => {
@@ -138,7 +138,7 @@ describe('saved runs', () => {
   });
 });
 
-describe('lab challenge', () => {
+describe('maelstate challenge', () => {
   it('lists the challenges with their options and targets', async () => {
     const { status, stdout } = await run('challenge');
     expect(stdout).toContain(

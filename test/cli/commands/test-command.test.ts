@@ -18,7 +18,7 @@ const longRun = createTestArgs(broadcastBin, '--time-limit 60');
 const readRunFile = (name: string, file: string) =>
   readFileSync(join(lab.folder, name, 'store/latest', file), 'utf8');
 
-it.concurrent('lab test reports VALID and saves the run when the nodes are correct', async () => {
+it.concurrent('maelstate test reports VALID and saves the run when the nodes are correct', async () => {
   const { status, stdout, stderr } = await lab.run(
     createTestArgs(broadcastBin, '--time-limit 3'),
     'sound',
@@ -37,7 +37,7 @@ it.concurrent('lab test reports VALID and saves the run when the nodes are corre
   expect(readdirSync(join(latest, 'node-logs')).toSorted()).toEqual(['n0.log', 'n1.log', 'n2.log']);
 });
 
-describe('lab test on faulty nodes', () => {
+describe('maelstate test on faulty nodes', () => {
   const faults: [fault: string, says: RegExp][] = [
     ['drops-gossip', /[1-9]\d* values were missing on some nodes/],
     ['exits', /Node n\d exited unexpectedly with code 0[^]*nothing to stderr/],
@@ -83,7 +83,7 @@ async function waitForMarkedNodes(marker: string, count: number): Promise<void> 
   expect(countMarked()).toBe(count);
 }
 
-describe('lab test when interrupted', () => {
+describe('maelstate test when interrupted', () => {
   const signals = [
     ['SIGTERM', 2, null, 1],
     ['SIGKILL', null, 'SIGKILL', 2],
@@ -124,7 +124,7 @@ describe('lab test when interrupted', () => {
   });
 });
 
-describe('lab test --simulate on a node in an infinite loop', () => {
+describe('maelstate test --simulate on a node in an infinite loop', () => {
   const node = join(import.meta.dirname, '../../harness/nodes/stuck.ts');
 
   it.concurrent.each(some(['SIGINT', 'SIGTERM'], 1))('exits on %s', async (signal) => {
@@ -143,7 +143,7 @@ const fullDiskCases: [string, string[]][] = [
   ['in simulated time', [...simulation, '--time-limit', '20']],
 ];
 it.concurrent.each(some(fullDiskCases, 1))(
-  'lab test %s exits and names the file that it cannot write when the disk is full',
+  'maelstate test %s exits and names the file that it cannot write when the disk is full',
   async (name, args) => {
     const command = `ulimit -f 32; exec '${labBin}' ${args.join(' ')}`;
     const { status, stderr } = await lab.runShell(command, name.replaceAll(' ', '-'));

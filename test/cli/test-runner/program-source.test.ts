@@ -42,7 +42,7 @@ it('getStaleBuildWarning returns undefined when the executable is newer than its
   expect(getStaleBuildWarning(join(lab.folder, 'young/node'))).toBeUndefined();
 });
 
-it('lab test --watch runs the build command when the source changes', async () => {
+it('maelstate test --watch runs the build command when the source changes', async () => {
   const starter = readFileSync(
     join(import.meta.dirname, '../../../src/cli/templates/javascript.mjs'),
     'utf8',

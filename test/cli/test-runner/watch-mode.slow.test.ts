@@ -16,7 +16,7 @@ function writeNode(folder: string): string {
   return file;
 }
 
-it('lab test --watch reruns the test on each file change until Ctrl-C', async () => {
+it('maelstate test --watch reruns the test on each file change until Ctrl-C', async () => {
   const file = writeNode('changing');
   const { child, end } = lab.start(command, 'changing');
   let text = '';
@@ -34,7 +34,7 @@ it('lab test --watch reruns the test on each file change until Ctrl-C', async ()
   expect(await end).toMatchObject({ status: 0 });
 });
 
-it('lab test --watch exits when it cannot save results', async () => {
+it('maelstate test --watch exits when it cannot save results', async () => {
   writeNode('full');
   writeFileSync(join(lab.folder, 'full/store'), 'a file in place of the store directory');
   const { child, end } = lab.start(command, 'full');

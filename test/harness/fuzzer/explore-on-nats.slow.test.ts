@@ -16,7 +16,7 @@ import { isThorough } from '../../support/runs.ts';
 const runs = isThorough ? 2000 : 150;
 const echo = join(import.meta.dirname, '../../../bin/echo');
 
-describeOnNats('lab explore --nats', () => {
+describeOnNats('maelstate explore --nats', () => {
   const lab = createLab();
   let server: NatsServer;
   beforeAll(async () => (server = await NatsServer.start()));

@@ -190,7 +190,7 @@ describe('a test run with one node process', () => {
   });
 });
 
-describe('lab test with a program that is not a node', () => {
+describe('maelstate test with a program that is not a node', () => {
   const { run } = createCommandLine();
 
   it('reports an invalid run when the program prints malformed messages', async () => {

@@ -8,7 +8,7 @@ const lab = join(import.meta.dirname, '../../../bin/lab');
 /** Matches the ready line of a node with or without an HTTP port, including that of earlier releases. */
 export const READY_LINE = / is (?:listening on|ready|at work(?! already))/;
 
-/** A service node that runs as a `lab run` child process. */
+/** A service node that runs as a `maelstate run` child process. */
 export class ServiceProcess {
   readonly child: ChildProcess;
   stderr = '';

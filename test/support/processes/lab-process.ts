@@ -11,7 +11,7 @@ export const echoBin = join(import.meta.dirname, '../../../bin/echo');
 /** A deliberately faulty node. Its argument selects the fault. */
 export const faultyBin = join(import.meta.dirname, '../../harness/nodes/faulty');
 
-/** The result of a `bin/lab` process. */
+/** The result of a `maelstate` process. */
 export interface LabRun {
   status: number | null;
   signal: NodeJS.Signals | null;
@@ -19,7 +19,7 @@ export interface LabRun {
   stderr: string;
 }
 
-/** A running `bin/lab` process and a promise for its result. */
+/** A running `maelstate` process and a promise for its result. */
 export interface StartedLab {
   child: ChildProcess;
   end: Promise<LabRun>;
@@ -33,7 +33,7 @@ function hasHistory(store: string): boolean {
 }
 
 /**
- * Creates a temporary directory and helpers that run `bin/lab` in it. After all tests in the file
+ * Creates a temporary directory and helpers that run `maelstate` in it. After all tests in the file
  * finish, remaining processes are killed and the directory is removed.
  */
 export function createLab(env?: NodeJS.ProcessEnv) {
@@ -44,7 +44,7 @@ export function createLab(env?: NodeJS.ProcessEnv) {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** Starts `bin/lab` in the temporary directory or in one of its subdirectories. */
+  /** Starts `maelstate` in the temporary directory or in one of its subdirectories. */
   const start = (args: string[], subfolder?: string) => launch(labBin, args, subfolder);
 
   function launch(file: string, args: string[], subfolder = '.'): StartedLab {
@@ -62,7 +62,7 @@ export function createLab(env?: NodeJS.ProcessEnv) {
   }
 
   const run = (args: string[], subfolder?: string): Promise<LabRun> => start(args, subfolder).end;
-  /** Runs a shell command, such as a command that `bin/lab` suggested. */
+  /** Runs a shell command, such as a command that `maelstate` suggested. */
   const runShell = (command: string, subfolder?: string): Promise<LabRun> =>
     launch('/bin/sh', ['-c', command], subfolder).end;
   /** Waits up to 30 seconds for the run in `subfolder` to record its first operation. */

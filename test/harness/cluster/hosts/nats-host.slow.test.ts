@@ -9,7 +9,7 @@ import { isThorough } from '../../../support/runs.ts';
 
 const bin = (name: string) => join(import.meta.dirname, '../../../../bin', name);
 
-describeOnNats('lab test --nats', () => {
+describeOnNats('maelstate test --nats', () => {
   const lab = createLab();
   const commandLine = createCommandLine();
   let server: NatsServer;
