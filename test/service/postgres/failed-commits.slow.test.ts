@@ -9,7 +9,7 @@ import { call, usePostgres } from '../../support/postgres/postgres-fixture.ts';
 /** Returns a machine whose promises the test settles. `charges` has one entry per start. */
 function createOrders() {
   const charges: ((receipt: string) => void)[] = [];
-  const setName = assign({ name: ({ event }: any) => event.name ?? event.output });
+  const setName: any = assign({ name: ({ event }: any) => event.name ?? event.output });
   const machine = createMachine({
     id: 'order',
     context: { name: '' },

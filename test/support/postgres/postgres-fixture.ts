@@ -53,7 +53,7 @@ export async function call(
   body?: object,
   key?: string,
 ): Promise<{ status: number; body: any }> {
-  const headers = key === undefined ? {} : { 'idempotency-key': key };
+  const headers: Record<string, string> = key === undefined ? {} : { 'idempotency-key': key };
   const init = { method, headers, ...(body && { body: JSON.stringify(body) }) };
   const response = await service.fetch(new Request(`http://localhost${path}`, init));
   return { status: response.status, body: await response.json() };
