@@ -11,7 +11,12 @@ import type {
 import { describeConfig } from '../statechart/describe-config.ts';
 import { getLogicLabel } from '../statechart/names.ts';
 import { toTakenTransition, type TakenTransition } from '../statechart/taken-transition.ts';
-import { isStateMachine, getParentActor, getMicrostepTransitions } from '../xstate/internals.ts';
+import {
+  isStateMachine,
+  createInspectedActorRef,
+  getParentActor,
+  getMicrostepTransitions,
+} from '../xstate/internals.ts';
 import type { View } from '../api/view.ts';
 import type { EndpointId, Json, Message } from '../wire/message.ts';
 import {
@@ -115,11 +120,8 @@ export class NodeInspector {
     const { logic } = actor as unknown as AnyActor;
     const definition = isStateMachine(logic) ? describeConfig(logic) : { id: actor.id };
     this.#extraFields = actor.id === actor.sessionId ? {} : { name: getDisplayName(actor) };
-    this.#stately.actor({
-      sessionId,
-      ...(parent && { _parent: { sessionId: this.#getSessionId(parent) } }),
-      logic: { config: definition },
-    } as never);
+    const parentSessionId = parent && this.#getSessionId(parent);
+    this.#stately.actor(createInspectedActorRef(sessionId, parentSessionId, definition));
   }
 
   #addEvent(actor: AnyActorRef, event: AnyEventObject, source: AnyActorRef | undefined): void {

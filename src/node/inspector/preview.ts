@@ -51,10 +51,10 @@ function truncateList(items: Sliceable, truncateChild: (item: unknown) => Json):
 }
 
 function truncateObject(value: object, truncateChild: (item: unknown) => Json): Json {
-  const keys = Object.keys(value).filter((key) => typeof value[key as never] !== 'function');
+  const keys = Object.keys(value).filter((key) => typeof Reflect.get(value, key) !== 'function');
   const entries: [string, Json][] = keys
     .slice(0, MAX_PROPERTIES)
-    .map((key) => [clip(key, MAX_CHARACTERS), truncateChild(value[key as never])]);
+    .map((key) => [clip(key, MAX_CHARACTERS), truncateChild(Reflect.get(value, key))]);
   if (keys.length > MAX_PROPERTIES) entries.push(['…', `${keys.length - MAX_PROPERTIES} more`]);
   return Object.fromEntries(entries);
 }

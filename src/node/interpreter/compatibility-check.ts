@@ -8,7 +8,7 @@ import {
   raise,
   setup,
 } from 'xstate';
-import { IsolatedActor } from './isolated-actor.ts';
+import { IsolatedActor } from '../xstate/isolated-actor.ts';
 
 interface TestMachineTypes {
   context: { sum: number; called: number[] };

@@ -4,7 +4,11 @@ import { Configuration, type Microstep, type TransitionSelection } from './confi
 import { planMicrostep } from './plan/microstep-plan.ts';
 import type { PreparedAction } from './steps/step.ts';
 import { prepareAction } from './steps/prepare-action.ts';
-import { type Action, resolveValueAndTags, type Snapshot } from './xstate.ts';
+import {
+  type Action,
+  resolveValueAndTags,
+  type Snapshot,
+} from '../xstate/interpreter-internals.ts';
 
 /**
  * The configuration cache is cleared when it reaches this size, because the number of

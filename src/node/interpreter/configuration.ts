@@ -3,7 +3,11 @@ import { isTransitionEnabled, evaluateGuard } from './steps/guards.ts';
 import type { Completion } from './plan/microstep-plan.ts';
 import { getProperAncestors, isAtomicStateNode } from './plan/tree.ts';
 import type { PreparedAction } from './steps/step.ts';
-import type { Snapshot, Transition, StateNodeTransitions } from './xstate.ts';
+import type {
+  Snapshot,
+  Transition,
+  StateNodeTransitions,
+} from '../xstate/interpreter-internals.ts';
 
 /**
  * Bounds the per-event cache. Event types such as `xstate.done.actor.<id>` contain actor IDs, so

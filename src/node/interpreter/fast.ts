@@ -4,14 +4,15 @@ import { Interpreter } from './interpreter.ts';
 import { isXStateCompatible } from './compatibility-check.ts';
 import {
   getImplementations,
+  getInterpreterScope,
   isInspected,
-  isStateMachine,
-  RUNNING,
+  isScopeRunning,
   type InterpreterScope,
-} from './xstate.ts';
+} from '../xstate/interpreter-internals.ts';
+import { isStateMachine } from '../xstate/internals.ts';
 
-export { IsolatedActor } from './isolated-actor.ts';
-export type { InterpreterScope, Transition } from './xstate.ts';
+export { IsolatedActor } from '../xstate/isolated-actor.ts';
+export type { InterpreterScope, Transition } from '../xstate/interpreter-internals.ts';
 
 /**
  * The property under which a fast machine stores the original machine. The symbol is global so that
@@ -38,7 +39,7 @@ const charts = new WeakMap<AnyStateMachine, CompiledChart>();
 export function fast<M extends AnyStateMachine>(machine: M): M {
   let fastMachine = fastMachines.get(machine) as M | undefined;
   if (!fastMachine) {
-    fastMachine = machine.provide({} as never) as M;
+    fastMachine = machine.provide({}) as M;
     for (const key of [machine, fastMachine]) fastMachines.set(key, fastMachine);
     accelerate(fastMachine);
     Object.defineProperty(fastMachine, ORIGINAL_MACHINE, { value: machine });
@@ -60,7 +61,7 @@ export function getOriginalMachine(machine: AnyStateMachine): AnyStateMachine | 
  */
 export function trySendEvent(actor: AnyActor, event: AnyEventObject): boolean {
   const chart = charts.get(actor.logic as AnyStateMachine);
-  const interpreter = chart && getInterpreter(getActorScope(actor), chart);
+  const interpreter = chart && getInterpreter(getInterpreterScope(actor), chart);
   if (interpreter) {
     // If the actor is busy, the event is queued and is assumed to trigger a transition.
     const offered = { event, isTaken: true };
@@ -121,19 +122,11 @@ function getInterpreter(
   chart: CompiledChart,
 ): Interpreter | undefined {
   if (!isXStateSupported()) return undefined;
-  const { self } = scope;
-  if (self._actorScope !== scope || self._processingStatus !== RUNNING) return undefined;
+  if (!isScopeRunning(scope)) return undefined;
   if (isInspected(scope)) return undefined;
   const cached = scope[INTERPRETER];
   if (cached?.chart === chart) return cached;
   return (scope[INTERPRETER] = new Interpreter(chart, scope));
-}
-
-function getActorScope(actor: AnyActor): ScopeWithInterpreter {
-  return (
-    (actor as unknown as { _actorScope?: ScopeWithInterpreter })._actorScope ??
-    ({} as ScopeWithInterpreter)
-  );
 }
 
 let isSupported: boolean | undefined;
@@ -145,7 +138,7 @@ let isSupported: boolean | undefined;
 function isXStateSupported(): boolean {
   if (isSupported === undefined) {
     isSupported = true; // the check itself sends events, so prevent recursion
-    isSupported = isXStateCompatible(fast, (actor) => INTERPRETER in getActorScope(actor));
+    isSupported = isXStateCompatible(fast, (actor) => INTERPRETER in getInterpreterScope(actor));
     // oxlint-disable-next-line no-console -- process.stderr doesn't exist in browsers
     if (!isSupported) console.warn(UNSUPPORTED_XSTATE_WARNING);
   }

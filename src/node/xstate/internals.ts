@@ -1,5 +1,4 @@
 import type {
-  ActorSystem,
   AnyActor,
   AnyActorLogic,
   AnyActorRef,
@@ -108,8 +107,8 @@ export function isPromiseLogic(logic: AnyActorLogic): boolean {
   return result;
 }
 
-/** An actor system's scheduler, and the private methods with which it tracks running actors. */
-export interface SystemInternals extends Pick<ActorSystem<never>, 'scheduler'> {
+/** The private methods with which a system tracks its running actors. */
+interface SystemInternals {
   _register?(sessionId: string, actor: AnyActorRef): string;
   _unregister?(actor: AnyActorRef): void;
 }
@@ -169,4 +168,14 @@ function watchByInspection(
   root.system.inspect((event) => {
     if (event.type === '@xstate.actor') watch(event.actorRef as AnyActorRef);
   });
+}
+
+/** Creates the parts of an actor that Stately's inspector reads. */
+export function createInspectedActorRef(
+  sessionId: string,
+  parentSessionId: string | undefined,
+  config: unknown,
+): AnyActorRef {
+  const parent = parentSessionId !== undefined && { _parent: { sessionId: parentSessionId } };
+  return { sessionId, ...parent, logic: { config } } as unknown as AnyActorRef;
 }

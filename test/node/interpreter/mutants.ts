@@ -31,9 +31,9 @@ export async function patchXState(
 ) {
   const directory = copyModule(name);
   const suffix = build === 'development' ? '.development.esm.js' : '.esm.js';
-  const entry = join(directory, `xstate/xstate${suffix}`);
+  const entry = join(directory, `patched/xstate${suffix}`);
   mkdirSync(dirname(entry));
-  writeFileSync(join(directory, 'xstate/package.json'), '{"type": "module"}');
+  writeFileSync(join(directory, 'patched/package.json'), '{"type": "module"}');
   const files = readdirSync(xstate).filter(
     (file) => file.endsWith(suffix) && file.includes('.development') === (build === 'development'),
   );
@@ -41,13 +41,11 @@ export async function patchXState(
   if (contents.every((text) => patch(text) === text))
     throw new Error(`The patch "${name}" did not change XState's source`);
   files.forEach((file, index) =>
-    writeFileSync(join(directory, 'xstate', file), patch(contents[index] as string)),
+    writeFileSync(join(directory, 'patched', file), patch(contents[index] as string)),
   );
-  for (const file of readdirSync(join(directory, 'fast'), { recursive: true, encoding: 'utf8' })) {
+  for (const file of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.ts')) continue;
-    edit(join(directory, 'fast', file), (text) =>
-      text.replaceAll("from 'xstate'", `from '${entry}'`),
-    );
+    edit(join(directory, file), (text) => text.replaceAll("from 'xstate'", `from '${entry}'`));
   }
   return {
     xstate: await load<typeof XState>(entry),
@@ -64,6 +62,7 @@ export function removeMutants(): void {
 function copyModule(name: string): string {
   const directory = join(mutants, name.replaceAll(/\W+/g, '-'));
   cpSync(join(sources, 'interpreter'), join(directory, 'fast'), { recursive: true });
+  cpSync(join(sources, 'xstate'), join(directory, 'xstate'), { recursive: true });
   return directory;
 }
 

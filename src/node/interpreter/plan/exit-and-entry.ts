@@ -1,5 +1,5 @@
 import type { AnyStateNode } from 'xstate';
-import type { Transition } from '../xstate.ts';
+import type { Transition } from '../../xstate/interpreter-internals.ts';
 import { getProperAncestors, getChildStateNodes, isDescendant, isHistoryNode } from './tree.ts';
 
 /**

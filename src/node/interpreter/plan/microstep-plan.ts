@@ -6,7 +6,7 @@ import {
   removeConflictingTransitions,
 } from './exit-and-entry.ts';
 import { getHistoryNodes, isAtomicStateNode, isDescendant, isInFinalState } from './tree.ts';
-import type { Action, Snapshot, Transition } from '../xstate.ts';
+import type { Action, Snapshot, Transition } from '../../xstate/interpreter-internals.ts';
 
 type HistoryValue = Snapshot['historyValue'];
 

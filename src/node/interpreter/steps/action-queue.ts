@@ -11,7 +11,12 @@ import {
 import { evaluateGuard } from './guards.ts';
 import type { PreparedAction, StepContext } from './step.ts';
 import { AssignStep, BuiltinStep, EmitStep } from './prepare-action.ts';
-import { type Action, type BuiltinAction, asBuiltinAction, type Guard } from '../xstate.ts';
+import {
+  type Action,
+  type BuiltinAction,
+  asBuiltinAction,
+  type Guard,
+} from '../../xstate/interpreter-internals.ts';
 
 const event = { type: '' };
 /**

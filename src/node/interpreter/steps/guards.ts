@@ -1,5 +1,10 @@
 import type { AnyEventObject } from 'xstate';
-import { type Guard, getImplementations, type Snapshot, type Transition } from '../xstate.ts';
+import {
+  type Guard,
+  getImplementations,
+  type Snapshot,
+  type Transition,
+} from '../../xstate/interpreter-internals.ts';
 
 /** Evaluates an inline, named, or parameterized guard. */
 export function evaluateGuard(guard: Guard, event: AnyEventObject, snapshot: Snapshot): boolean {

@@ -8,7 +8,7 @@ import {
   type BuiltinAction,
   ENQUEUE_ACTIONS,
   getImplementations,
-} from '../xstate.ts';
+} from '../../xstate/interpreter-internals.ts';
 
 /** Resolves an action from a machine config or from `enqueue` to its executable form. */
 export function prepareAction(action: Action, machine: AnyStateMachine): PreparedAction {

@@ -1,6 +1,7 @@
-import { type AnyActorRef, createActor } from 'xstate';
+import { type AnyActorLogic, type AnyActorRef, createActor } from 'xstate';
+import { isStopped } from '../../xstate/actor-internals.ts';
 import type { StepContext } from './step.ts';
-import { getImplementations } from '../xstate.ts';
+import { getImplementations } from '../../xstate/interpreter-internals.ts';
 
 interface SpawnOptions {
   id?: string;
@@ -8,11 +9,6 @@ interface SpawnOptions {
   syncSnapshot?: boolean;
   input?: unknown;
 }
-
-type SpawnedActor = AnyActorRef & { _processingStatus: number; start(): void };
-
-/** The `_processingStatus` of a stopped actor, including one that was stopped before it started. */
-const STOPPED = 2;
 
 /** Implements the `spawn` argument of `assign`. One instance is reused for the actor's lifetime. */
 export class Spawner {
@@ -27,7 +23,7 @@ export class Spawner {
   readonly spawn = (src: unknown, options?: SpawnOptions): AnyActorRef => {
     const { scope } = this.#step;
     const actor = createActor(
-      this.#resolveLogic(src) as never,
+      this.#resolveLogic(src) as AnyActorLogic,
       {
         id: options?.id,
         parent: scope.self,
@@ -35,11 +31,11 @@ export class Spawner {
         input: typeof src === 'string' ? this.#resolveInput(options) : options?.input,
         src,
         systemId: options?.systemId,
-      } as never,
-    ) as unknown as SpawnedActor;
+      } as object,
+    );
     this.spawned = { ...this.spawned, [actor.id]: actor };
     scope.defer(() => {
-      if (actor._processingStatus !== STOPPED) actor.start();
+      if (!isStopped(actor)) actor.start();
     });
     return actor;
   };

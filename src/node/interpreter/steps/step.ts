@@ -6,7 +6,7 @@ import type {
   ResolveExtra,
   InterpreterScope,
   Snapshot,
-} from '../xstate.ts';
+} from '../../xstate/interpreter-internals.ts';
 
 /** An action whose implementation has been looked up. */
 export interface PreparedAction {

@@ -1,4 +1,12 @@
-import { type AnyMachineSnapshot, type AnyStateNode, raise, spawnChild } from 'xstate';
+import {
+  type AnyEventObject,
+  type MachineContext,
+  type ProvidedActor,
+  type AnyMachineSnapshot,
+  type AnyStateNode,
+  raise,
+  spawnChild,
+} from 'xstate';
 import { forceTransitions } from '../../../node/xstate/force-transitions.ts';
 import { getActiveStateNodes } from '../../../node/xstate/internals.ts';
 import type { SystemActor } from './system-actor.ts';
@@ -56,7 +64,10 @@ export function enterStates(actor: SystemActor, { enteredStates, done }: Pending
 /** Returns the entry actions of a state, plus actions that start its invocations. */
 function getEntryActions({ entry, invoke, machine }: AnyStateNode) {
   const children = invoke.map(({ src, ...options }) =>
-    spawnChild(src as never, { ...options, syncSnapshot: !!options.onSnapshot } as never),
+    spawnChild<MachineContext, AnyEventObject, undefined, AnyEventObject, ProvidedActor>(src, {
+      ...options,
+      syncSnapshot: !!options.onSnapshot,
+    } as object),
   );
   // `sendTo` actions run last, because they may target the invoked children.
   const isSendTo = (action: unknown) => {
@@ -72,6 +83,6 @@ function raiseDoneEvent(node: AnyStateNode, active: readonly AnyStateNode[]) {
   const { output } = active.find(({ parent, type }) => parent === node && type === 'final') ?? {};
   return raise((args) => ({
     type: `xstate.done.state.${node.id}`,
-    output: typeof output === 'function' ? output(args as never) : output,
+    output: typeof output === 'function' ? output(args as Parameters<typeof output>[0]) : output,
   }));
 }

@@ -7,12 +7,13 @@ import {
   assign,
   enqueueActions,
 } from 'xstate';
+import { isRunning } from './actor-internals.ts';
 
 // Types and helpers for the XState internals that the fast interpreter depends on.
 
 /** XState's `ActorScope`. */
 export interface InterpreterScope {
-  self: AnyActorRef & { _actorScope: InterpreterScope; _processingStatus: number };
+  self: AnyActorRef & { _actorScope: InterpreterScope };
   system: {
     _sendInspectionEvent(event: object): void;
     /** Not part of XState: `LoopCheckedActor` sets this callback to count the fast interpreter's microsteps. */
@@ -35,9 +36,6 @@ export interface InterpreterScope {
     exec: ActionFunction | undefined;
   }): void;
 }
-
-/** The `_processingStatus` of an actor that has started and hasn't stopped. */
-export const RUNNING = 1;
 
 export type Snapshot = AnyMachineSnapshot;
 
@@ -118,10 +116,44 @@ export interface StateNodeTransitions {
   always?: readonly Transition[];
 }
 
-/** Returns whether actor logic is a state machine, from any copy of XState. */
-export function isStateMachine(logic: unknown): logic is AnyStateMachine {
-  return (logic as { __xstatenode?: boolean } | undefined)?.__xstatenode === true;
+/**
+ * Copies a snapshot with an object literal, because spreading an object that is itself a copy is
+ * slow in V8.
+ */
+export function copySnapshot(snapshot: Snapshot, nodes: AnyStateNode[]): Snapshot {
+  return {
+    status: snapshot.status,
+    output: snapshot.output,
+    error: snapshot.error,
+    machine: snapshot.machine,
+    context: snapshot.context,
+    _nodes: nodes,
+    value: snapshot.value,
+    tags: snapshot.tags,
+    children: snapshot.children,
+    historyValue: snapshot.historyValue,
+    matches: snapshot.matches,
+    hasTag: snapshot.hasTag,
+    can: snapshot.can,
+    getMeta: snapshot.getMeta,
+    toJSON: snapshot.toJSON,
+  } as Snapshot;
 }
+
+/** Returns the active state nodes. The list is shared by snapshots with the same state value. */
+export const getNodes = (snapshot: Snapshot): AnyStateNode[] => snapshot._nodes;
+
+export function setNodes(snapshot: Snapshot, nodes: AnyStateNode[]): void {
+  snapshot._nodes = nodes;
+}
+
+/** Returns an actor's scope, or an empty object if this XState version stores it elsewhere. */
+export const getInterpreterScope = (actor: object) =>
+  ((actor as Partial<InterpreterScope['self']>)._actorScope ?? {}) as InterpreterScope;
+
+/** Returns whether a scope is that of a running actor, rather than the inert one of `transition()`. */
+export const isScopeRunning = (scope: InterpreterScope): boolean =>
+  scope.self._actorScope === scope && isRunning(scope.self);
 
 /** Returns a machine's named actions, guards, and actors. */
 export function getImplementations({ implementations }: AnyStateMachine): {
@@ -130,7 +162,7 @@ export function getImplementations({ implementations }: AnyStateMachine): {
   actors: Record<string, unknown>;
 } {
   // May be missing in other XState versions; see `isXStateCompatible`.
-  return (implementations ?? {}) as never;
+  return (implementations ?? {}) as ReturnType<typeof getImplementations>;
 }
 
 /**

@@ -1,0 +1,52 @@
+import type { AnyActor, AnyActorRef, AnyEventObject } from 'xstate';
+import { getCurrentSnapshot } from './actor-internals.ts';
+import type { InterpreterScope, Transition } from './interpreter-internals.ts';
+
+type System = InterpreterScope['system'];
+
+interface InspectionEvent {
+  actorRef?: AnyActor;
+  snapshot?: { context: unknown };
+  event?: unknown;
+  _transitions?: readonly Transition[];
+}
+
+/**
+ * Calls `system.onMicrostep` for the microsteps of XState's interpreter, as the fast interpreter
+ * does for its own. Unlike `system.inspect`, this doesn't disable the fast interpreter.
+ *
+ * @param onCreate Called for each new actor before it has a snapshot.
+ */
+export function watchMicrosteps(system: System, onCreate: (actor: AnyActor) => void): void {
+  const { _sendInspectionEvent: inspect } = system;
+  system._sendInspectionEvent = (event: InspectionEvent) => {
+    // Don't read `event.type`: `isInspected` would conclude that an inspector is attached.
+    const { actorRef: actor, _transitions: transitions } = event;
+    if (transitions?.length) {
+      system.onMicrostep?.(transitions, actor, event.snapshot?.context, event.event);
+    } else if (actor && getCurrentSnapshot(actor) === undefined) onCreate(actor);
+    inspect(event);
+  };
+}
+
+/** Calls `onEnter` before an actor processes the events in its mailbox, and `onLeave` afterward. */
+export function watchMailbox(actor: AnyActor, onEnter: () => void, onLeave: () => void): void {
+  const { mailbox } = actor as unknown as { mailbox?: { flush(): void } };
+  if (!mailbox) return;
+  const { flush } = mailbox;
+  mailbox.flush = () => {
+    onEnter();
+    try {
+      flush.call(mailbox);
+    } finally {
+      onLeave();
+    }
+  };
+}
+
+/** Returns the delayed events that are pending in an actor's system. */
+export function getScheduledEvents({
+  system,
+}: AnyActorRef): { source: AnyActorRef; target: AnyActorRef; event: AnyEventObject }[] {
+  return Object.values(system.getSnapshot()._scheduledEvents);
+}
