@@ -5,6 +5,8 @@
  * `Throttled<HttpError<Error`. Classes with the same lineage are told apart by the length of their source code.
  */
 
+import type { Log } from '../../../node/api/log.ts';
+
 /** Identifies an error class across restarts. */
 export interface ErrorClassId {
   lineage: string;
@@ -21,6 +23,9 @@ const prototypes = new Map<string, Map<number, object | null>>();
 const ids = new WeakMap<object, ErrorClassId>();
 /** The lineages that have caused a heap scan. */
 const scannedFor = new Set<string>();
+
+/** The logs of the running services. The latest one gets the warning about a heap scan. */
+const scanLogs = new Set<Log>();
 
 const builtIns = new Map<string, object>(
   [
@@ -56,12 +61,21 @@ export function registerExportedErrors(module: object): void {
   }
 }
 
+/** Reports heap scans to a service's log, until the returned function is called. */
+export function logHeapScans(log: Log): () => void {
+  const ownLog: Log = (...args) => log(...args);
+  scanLogs.add(ownLog);
+  return () => void scanLogs.delete(ownLog);
+}
+
 /** Returns the prototype of a class. If the class is missing or ambiguous, returns its nearest known ancestor. */
 export function findErrorPrototype({ lineage, sourceLength }: ErrorClassId): object {
   const names = lineage.split(SEPARATOR);
   const isKnown = isBuiltIn(names) || prototypes.get(lineage)?.has(sourceLength);
   if (!isKnown && !scannedFor.has(lineage) && scannedFor.size < MAX_HEAP_SCANS) {
     scannedFor.add(lineage);
+    const warning = `Scanning the heap for the error class "${names[0]}", which blocks the event loop. To avoid this, export ${names[0]} from the machine's module. If you call serve(), pass it the whole module (import * as).`;
+    [...scanLogs].at(-1)?.(warning, 'warning');
     registerLoadedClasses();
   }
   for (; !isBuiltIn(names); names.shift()) {
