@@ -1,0 +1,54 @@
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { Inbox } from '../../../../src/service/actors/host/inbox.ts';
+import { CommittedState } from '../../../../src/service/actors/system/effects/committed-state.ts';
+import { EffectQueue } from '../../../../src/service/actors/system/effects/effect-queue.ts';
+import { ActorTimerScheduler } from '../../../../src/service/actors/system/timer-scheduler.ts';
+import { runs } from '../../../support/runs.ts';
+import { compareSeeds } from './compare.ts';
+import { memoryBackend } from './memory-backend.ts';
+
+/** To run other seeds: `FIRST_SEED=1000 MACHINES=20000 npm run jest -- differential.test -t random`. */
+const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 1);
+const MACHINES = Number(process.env['MACHINES'] ?? runs(60, 1000));
+
+afterEach(() => void jest.restoreAllMocks());
+
+test(
+  'random machines behave the same as durable actors and in plain XState',
+  async () => {
+    const { failure, steps, excused } = await compareSeeds(memoryBackend, FIRST_SEED, MACHINES);
+    expect(failure).toBeUndefined();
+    // Guards against a generator whose machines end at once, or that documented differences explain away.
+    expect(steps).toBeGreaterThan(5 * MACHINES);
+    expect(excused.length).toBeLessThan(1 + MACHINES / 50);
+  },
+  120_000 + 2000 * MACHINES,
+);
+
+test.each<[string, () => unknown]>([
+  [
+    'forgets subscribers on eviction',
+    () => jest.spyOn(CommittedState.prototype, 'share').mockReturnValue(),
+  ],
+  [
+    'loses the events of side effects',
+    () => jest.spyOn(Inbox.prototype, 'addEvent').mockReturnValue(),
+  ],
+  [
+    'loses timers on restore',
+    () => jest.spyOn(ActorTimerScheduler.prototype, 'restore').mockReturnValue(),
+  ],
+  [
+    'runs effects outside the context of their request',
+    () => jest.spyOn(EffectQueue.prototype, 'context', 'get').mockReturnValue(undefined as never),
+  ],
+])('the comparison detects a host that %s', async (_, injectBug) => {
+  injectBug();
+  expect((await compareSeeds(memoryBackend, 1, 300, false)).failure).toBeDefined();
+});
+
+test('the comparison shrinks a failure to a few states and steps', async () => {
+  jest.spyOn(ActorTimerScheduler.prototype, 'restore').mockReturnValue();
+  const { failure } = await compareSeeds(memoryBackend, 1, 300);
+  expect(failure).toMatchObject({ case: expect.stringMatching(/^.{1,500}$/) });
+});

@@ -1,0 +1,37 @@
+import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
+import type {
+  HostedActorsState,
+  HostEnvironment,
+} from '../../../../src/service/actors/host/host-environment.ts';
+import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions.ts';
+import { toActorDetails } from '../../../../src/service/actors/queries/actor-view.ts';
+import actorStore from '../../../../src/service/actors/store/actors.ts';
+import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
+import type { Backend } from './run-durable.ts';
+
+/** An actor host on the real store logic, without a log or a database. It is fast enough for thousands of machines. */
+export const memoryBackend: Backend = {
+  usesIo: false,
+  prepare(machine, createHost) {
+    let state = actorStore.service.initial as HostedActorsState;
+    const apply = (command: { type: string; changes?: object[] }) =>
+      (state = actorStore.service.apply(state, { token: 0, ...command })
+        .state as HostedActorsState);
+    apply({ type: 'run', ...serializeMachineVersion(machine, {}) });
+    const keep: HostEnvironment['keep'] = async (change) => {
+      await undefined;
+      if (change) apply({ type: 'keep', changes: [change] });
+    };
+    const environment = { name: machine.id, machine, state: () => state, keep, log: () => {} };
+    return async () => {
+      const host = createHost({ ...environment, clock: globalThis, now: Date.now }, ActorHost);
+      return {
+        start: (id, input) => host.serve({ type: 'start', id, input }),
+        send: (id, event, { key }) =>
+          host.serve({ type: 'send', id, event, key }) as Promise<{ taken: boolean }>,
+        get: async (id) => toActorDetails(machine, state.actors.get(id) as PersistedActor),
+        close: async () => host.stop(),
+      };
+    };
+  },
+};
