@@ -1,5 +1,12 @@
-import type { AnyActorLogic, AnyActorRef, AnyEventObject, AnyMachineSnapshot } from 'xstate';
-import { type ActorInternals, isStateMachine } from './internals.ts';
+import type {
+  AnyActor,
+  AnyActorLogic,
+  AnyActorRef,
+  AnyEventObject,
+  AnyMachineSnapshot,
+} from 'xstate';
+import { toInternals } from './actor-internals.ts';
+import { isStateMachine } from './internals.ts';
 
 /* Reads the state that XState holds for an actor, including the parts outside its snapshot. */
 
@@ -18,7 +25,7 @@ export function isActorLogic(value: object): value is AnyActorLogic {
  * actors do. Promise, callback, and observable actors start work of their own.
  */
 export function isEventDriven(actor: AnyActorRef): boolean {
-  const { logic } = actor as unknown as ActorInternals;
+  const { logic } = actor as AnyActor;
   return isStateMachine(logic) || logic.start === undefined;
 }
 
@@ -54,7 +61,8 @@ interface ActorFields {
 
 /** Returns an actor's snapshot and everything else that determines how the actor behaves. */
 export function readActor(actor: AnyActorRef) {
-  const { src, _parent: parent, _processingStatus: status } = actor as unknown as ActorInternals;
+  const { src } = actor;
+  const { _parent: parent, _processingStatus: status } = toInternals(actor);
   const { options, observers, eventListeners } = actor as unknown as ActorFields;
   const snapshot: object = actor.getSnapshot();
   const listeners = Array.from(eventListeners, ([type, { size }]) => [type, size]);

@@ -83,6 +83,6 @@ function raiseDoneEvent(node: AnyStateNode, active: readonly AnyStateNode[]) {
   const { output } = active.find(({ parent, type }) => parent === node && type === 'final') ?? {};
   return raise((args) => ({
     type: `xstate.done.state.${node.id}`,
-    output: typeof output === 'function' ? output(args as Parameters<typeof output>[0]) : output,
+    output: typeof output === 'function' ? (output as (args: object) => unknown)(args) : output,
   }));
 }
