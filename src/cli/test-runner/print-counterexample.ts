@@ -19,9 +19,9 @@ const DEFAULT_COUNTEREXAMPLE_FILE = `${DEFAULT_STORE}/wrong.txt`;
 interface CounterexampleSource {
   bin: string;
   /** The node's command-line arguments. */
-  args?: readonly string[];
+  args: readonly string[];
   /** The node's option values that differ from their defaults. */
-  options?: Record<string, unknown>;
+  options: Record<string, unknown>;
   output?: string;
 }
 
@@ -29,7 +29,7 @@ interface CounterexampleSource {
 export async function printCounterexample(
   choices: readonly string[],
   subject: ScenarioTarget,
-  { bin, args = [], options, output = DEFAULT_COUNTEREXAMPLE_FILE }: CounterexampleSource,
+  { bin, args, options, output = DEFAULT_COUNTEREXAMPLE_FILE }: CounterexampleSource,
 ): Promise<void> {
   const { view, workload } = subject;
   const playback = new Playback(subject, (stepper, choice) => runWithPromises(stepper.run(choice)));
