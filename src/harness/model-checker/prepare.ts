@@ -16,6 +16,7 @@ import { ClientHistories } from './properties/client-histories.ts';
 import { getFinalReads, selectOperations } from './operations.ts';
 import { Invariants } from './properties/invariants.ts';
 import { NetworkModel } from './search/network-model.ts';
+import type { ObsoleteMessages } from './search/obsolete-messages.ts';
 import { type ClusterModel, StateSearch } from './search/state-search.ts';
 import { StubbornLinks } from './search/stubborn-links.ts';
 import { ModelNode } from './model/model-node.ts';
@@ -36,7 +37,7 @@ export interface SearchMode extends IdCounters {
 }
 
 /**
- * Builds the model, the initial state, the search, and the invariants for a cluster.
+ * Builds the model, the initial state, and the invariants for a cluster.
  *
  * @throws UsageError if the node rejects the workload's requests or uses a feature that the model
  *   checker doesn't support
@@ -138,7 +139,8 @@ export function prepareSearch(
     model,
     isBegun: sendsOnStart,
     operations: operations.map((operation) => formatOperationText(workload, operation)),
-    search: new StateSearch(model, cluster, bounds, stubborn),
+    createSearch: (obsolete?: ObsoleteMessages) =>
+      new StateSearch(model, cluster, bounds, stubborn, obsolete),
     rules: new Invariants({ model, view, ends: finalReadChecker }),
   };
 }

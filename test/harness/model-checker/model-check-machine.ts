@@ -1,26 +1,42 @@
 import type { View } from 'maelstate';
-import {
-  getOptionDefaults,
-  type NodeDefinition,
-  toNodeDefinition,
-  type NodeProgram,
-} from '../../../src/node/api/define-node.ts';
+import { getOptionDefaults, toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
+import {
+  type CheckerOptions,
+  ModelChecker,
+} from '../../../src/harness/model-checker/model-checker.ts';
 import { type ModelCheckResult, verifyCluster } from '../../../src/harness/model-checker/verify.ts';
+import { runs } from '../../support/runs.ts';
 
-/** Model-checks a cluster that runs a machine, with the defaults of `maelstate verify`. */
-export function modelCheckMachine(
+type Arguments = [
   machine: unknown,
   workload: string,
   bounds: Partial<Bounds>,
   view?: View<any>,
-): Promise<ModelCheckResult> {
-  const node = toNodeDefinition(machine) as NodeDefinition;
-  const program = {
-    ...node.create(getOptionDefaults(node.options)),
-    ...(view && { view }),
-  } as NodeProgram;
-  const resolvedBounds = { ...getOptionDefaults(boundsSchema), timeLimit: 60, ...bounds } as Bounds;
-  return verifyCluster(program, findWorkload(workload), resolvedBounds);
+  options?: CheckerOptions,
+];
+
+/** The full check for hidden state takes longer than most searches in these tests. */
+export const QUICK: CheckerOptions = { maxSampledTraces: runs(10, 200) };
+
+function resolve(...[machine, workload, bounds, view, options = QUICK]: Arguments) {
+  const node = toNodeDefinition(machine)!;
+  const program = { ...node.create(getOptionDefaults(node.options)), ...(view && { view }) };
+  const resolvedBounds = {
+    ...getOptionDefaults(boundsSchema),
+    timeLimit: 100,
+    ...bounds,
+  } as Bounds;
+  return [program, findWorkload(workload), resolvedBounds, options] as const;
+}
+
+/** Model-checks a cluster that runs a machine, with the default bounds of `maelstate verify`. */
+export function modelCheckMachine(...args: Arguments): Promise<ModelCheckResult> {
+  return verifyCluster(...resolve(...args));
+}
+
+/** Like `modelCheckMachine`, but the caller runs the checker, without time or memory limits. */
+export function createChecker(...args: Arguments): ModelChecker {
+  return new ModelChecker(...resolve(...args));
 }

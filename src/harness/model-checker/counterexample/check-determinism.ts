@@ -6,11 +6,7 @@ import type { TraceStep } from '../model/transition-function.ts';
 import { checkSymmetry, type ReplayContext } from '../properties/check-symmetry.ts';
 import type { NodeEvent, ModelNode } from '../model/model-node.ts';
 
-/**
- * Maximum number of sampled traces. The first `MAX_FRESH_MODULE_TRACES` of them each reload the
- * node's module.
- */
-const MAX_TRACES = 200;
+/** Number of sampled traces that each reload the node's module. */
 const MAX_FRESH_MODULE_TRACES = 20;
 /**
  * Number of random steps appended to a sampled trace, and the length of a random walk from the
@@ -26,12 +22,11 @@ const RANDOM_WALK_STEPS = 25;
  *
  * @throws UsageError if a node behaves differently than it did during the search
  */
-export function checkSampledTraces(context: ReplayContext): void {
+export function checkSampledTraces(context: ReplayContext, traceCount: number): void {
   const { search, behaviour } = context;
   const { symmetry } = behaviour;
   const { count } = search;
   const random = Random.fromSeed(0);
-  const traceCount = Math.min(MAX_TRACES, 10 + count);
   let programs: (NodeProgram | undefined)[] = [];
   for (let traceIndex = 0; traceIndex < traceCount; traceIndex++) {
     if (traceIndex < MAX_FRESH_MODULE_TRACES) programs = [];

@@ -57,7 +57,7 @@ export class ModelNode {
    * rejects such nodes.
    */
   #unsupportedWork: string | undefined;
-  /** The features that the node has used so far. */
+  /** The features that the node used for the last event. */
   readonly usage = new Set<NodeUsage>();
   /** Whether the node was killed permanently. */
   isGone = false;
@@ -176,6 +176,7 @@ export class ModelNode {
   handle(event: NodeEvent): Message[] {
     this.#turn++;
     this.#sent = [];
+    this.usage.clear();
     consumeNodeMicrotaskFlag(); // Discard promise jobs that other code created.
     if ('verb' in event) this.#choose(event);
     else this.#node.deliver(event.src, event.body);
@@ -195,6 +196,9 @@ export class ModelNode {
   }
 
   #send(message: Message): void {
+    // No step can deliver a message to a node that doesn't exist.
+    const nodeIds = this.#requests[0]!['node_ids'] as EndpointId[];
+    if (/^n\d+$/.test(message.dest) && !nodeIds.includes(message.dest)) return;
     const { msg_id: _msgId, in_reply_to: inReplyTo, ...payload } = message.body;
     this.findIds(JSON.stringify(payload));
     // Replies get no reply, so their own ID would only add states.

@@ -32,6 +32,15 @@ export function isRenumbered(id: unknown): id is number {
   return index >= 0 && index < PREFIX_COUNT;
 }
 
+const ID_PATTERN = new RegExp(`\\b${FIRST_PREFIX / PREFIX_COUNT}(\\d\\d)(?=\\d{6}\\b)`, 'g');
+
+/** Changes the destination of each ID in a text from node `n` to node `to[n]`. */
+export function permuteRequestIds(text: string, to: readonly number[]): string {
+  return text.replaceAll(ID_PATTERN, (_, node: string) =>
+    String(FIRST_PREFIX + (to[Number(node)] ?? Number(node))),
+  );
+}
+
 export const isStale = (id: number) => id % IDS_PER_PREFIX === 0;
 
 /** Returns the request that a message is or replies to, if it has an ID. */

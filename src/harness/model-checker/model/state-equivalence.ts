@@ -19,6 +19,8 @@ export interface NodeStateOutline {
  * adjacency.
  */
 export class StateEquivalence {
+  /** Whether `counts` has reported a sequence number. */
+  hasSequenceNumbers = false;
   readonly #counts: View<never>['counts'];
   readonly #shapes = new StringInterner();
   readonly #linkIds = new StringInterner();
@@ -43,6 +45,7 @@ export class StateEquivalence {
   ): NodeStateOutline {
     const numbers: { way: number; number: number }[] = [];
     const add = (link: string, number: number) => {
+      this.hasSequenceNumbers = true;
       numbers.push({ way: this.#linkIds.intern(link), number });
     };
     const counting = {

@@ -9,6 +9,7 @@ import {
 } from '../../cluster/simulated-node/serialize-state.ts';
 import type { NetworkModel } from '../search/network-model.ts';
 import { StringInterner } from '../search/interning.ts';
+import { permuteRequestIds } from './request-ids.ts';
 
 /**
  * Maximum number of nodes to permute, because six nodes already have 720 permutations. In a larger
@@ -48,7 +49,7 @@ export class Symmetry {
   readonly #view: View<never>;
   readonly #permutations: readonly Permutation[];
   /** Indices of the permutations that preserve behavior. The first is the identity. */
-  #allowed: readonly number[];
+  allowed: readonly number[];
   readonly #texts = new StringInterner();
   readonly #messages: PermutedFingerprints[] = [];
   readonly #histories: PermutedFingerprints[] = [];
@@ -64,15 +65,27 @@ export class Symmetry {
       const to = [...fixed, ...order];
       return {
         to,
-        rename: (text) => text.replaceAll(NODE_ID_PATTERN, (id) => permuteNodeId(id, to)),
+        rename: (text) =>
+          permuteRequestIds(
+            text.replaceAll(NODE_ID_PATTERN, (id) => permuteNodeId(id, to)),
+            to,
+          ),
       };
     });
-    this.#allowed = [...this.#permutations.keys()];
+    this.allowed = [...this.#permutations.keys()];
   }
 
   /** Returns the index of a random permutation that preserves behavior. */
   pickPermutation(random: Random): number {
-    return random.pick(this.#allowed);
+    return random.pick(this.allowed);
+  }
+
+  /** Returns the index of the permutation that undoes a permutation. */
+  invert(permutation: number): number {
+    const { to } = this.#permutations[permutation]!;
+    return this.#permutations.findIndex((other) =>
+      to.every((image, node) => other.to[image] === node),
+    );
   }
 
   /** Returns the index to which a permutation maps a node. */
@@ -115,7 +128,7 @@ export class Symmetry {
    * @param starts For each successive start, the fingerprints of all nodes.
    */
   restrictToEqualStarts(starts: readonly (readonly PermutedFingerprints[])[]): void {
-    this.#allowed = this.#allowed.filter((permutation) => {
+    this.allowed = this.allowed.filter((permutation) => {
       const { to } = this.#permutations[permutation]!;
       return starts.every((nodes) =>
         nodes.every((shapes, node) => shapes[permutation] === nodes[to[node]!]![0]),
@@ -137,7 +150,7 @@ export class Symmetry {
       ]!;
     };
     let canonicalKey: Int32Array | undefined;
-    for (const permutation of this.#allowed) {
+    for (const permutation of this.allowed) {
       const { to } = this.#permutations[permutation]!;
       const permutedStates = new Int32Array(nodes.length);
       for (let node = 0; node < nodes.length; node++)

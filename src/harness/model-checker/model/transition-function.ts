@@ -34,6 +34,10 @@ export interface NodeTransition {
   sent: number;
   /** The replies to clients. */
   answers: readonly Message[];
+  /** The features that the node used. */
+  usage: readonly NodeUsage[];
+  /** Whether `getTransition` has returned the transition. */
+  isTaken: boolean;
 }
 
 /**
@@ -80,7 +84,9 @@ export class TransitionFunction {
   readonly views: NodeView[] = [];
   /** Interns the lists of messages that a node sends in one transition. ID 0 is the empty list. */
   readonly sent = new TupleInterner();
-  /** The features that any node has used so far. */
+  /** The taken transitions that changed a node's state. */
+  readonly taken: { from: number; event: number }[] = [];
+  /** The features that nodes have used in taken transitions. */
   readonly usage = new Set<NodeUsage>();
   /** Whether any node has set a timer, which lets it resend a message indefinitely. */
   hasTimers = false;
@@ -211,8 +217,34 @@ export class TransitionFunction {
     return this.#internState(this.#create(node), node, -1, -1);
   }
 
-  /** Returns the transition for an event in a state, running the node's machine on a cache miss. */
+  /** Returns the transition for an event in a state, and records that an execution takes it. */
   getTransition(event: number, state: number): NodeTransition {
+    const transition = this.computeTransition(event, state);
+    if (transition.isTaken) return transition;
+    transition.isTaken = true;
+    if (transition.next !== state) this.taken.push({ from: state, event });
+    for (const use of transition.usage) this.usage.add(use);
+    this.hasTimers ||= this.states[transition.next]!.timers.length > 0;
+    return transition;
+  }
+
+  /**
+   * Returns a transition that may never occur, so it must not affect the verdict or the search mode.
+   * Returns `undefined` if the node would be refused, or if it uses a feature that the search
+   * doesn't account for yet, such as the clock.
+   */
+  peekTransition(event: number, state: number): NodeTransition | undefined {
+    try {
+      const transition = this.computeTransition(event, state);
+      return transition.usage.every((use) => this.usage.has(use)) ? transition : undefined;
+    } catch (error) {
+      if (error instanceof UsageError) return undefined;
+      throw error;
+    }
+  }
+
+  /** Returns the transition for an event in a state, running the node's machine on a cache miss. */
+  computeTransition(event: number, state: number): NodeTransition {
     const number = this.#transitionIds.get(state, event);
     return number === undefined ? this.#runTransition(event, state) : this.#transitions[number]!;
   }
@@ -239,7 +271,8 @@ export class TransitionFunction {
   ): NodeTransition {
     const { sent, answers } = this.splitMessages(messages);
     const next = this.#internState(node, this.getTargetNode(event), state, event);
-    const reaction = { number: this.#transitions.length, next, sent, answers };
+    const number = this.#transitions.length;
+    const reaction = { number, next, sent, answers, usage: [...node.usage], isTaken: false };
     this.#transitions.push(reaction);
     return reaction;
   }
@@ -261,6 +294,11 @@ export class TransitionFunction {
    */
   get hasAbstraction(): boolean {
     return this.#view?.counts !== undefined;
+  }
+
+  /** Whether the view's `counts` has reported a sequence number in a node state or message. */
+  get hasSequenceNumbers(): boolean {
+    return this.#equivalence.hasSequenceNumbers;
   }
 
   /**
@@ -340,11 +378,9 @@ export class TransitionFunction {
   #internState(simulated: ModelNode, node: number, before: number, event: number): number {
     const { seen, failure } = this.#observe(simulated, before);
     const { id, snapshot, memory, now, untilDue, timers } = simulated;
-    this.hasTimers ||= timers.length > 0;
     const time = this.countsTime && [untilDue, !this.#view?.counts && now];
     const stateParts = [id, failure, memory, time];
     const outline = this.#createOutline(simulated, stateParts);
-    for (const use of simulated.usage) this.usage.add(use);
     const number = this.#stateIds.intern(JSON.stringify(outline));
     this.states[number] ??= {
       node,

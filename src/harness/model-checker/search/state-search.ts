@@ -9,6 +9,7 @@ import type {
 import type { Random } from '../../cluster/time/random.ts';
 import type { SendCause, NetworkModel } from './network-model.ts';
 import { GrowableInt32Array, TupleInterner } from './interning.ts';
+import type { ObsoleteMessages } from './obsolete-messages.ts';
 import type { StubbornLinks } from './stubborn-links.ts';
 import { OUT_OF_BOUNDS, FaultFreeTransitions } from './fault-free-transitions.ts';
 
@@ -52,6 +53,7 @@ export class StateSearch {
   readonly #faultBounds: FaultBounds;
   /** Set if links are stubborn. Message loss has no effect on such links and isn't explored. */
   readonly #stubborn: StubbornLinks | undefined;
+  readonly #obsolete: ObsoleteMessages | undefined;
   readonly #start: Int32Array;
   readonly #nodeCount: number;
   /** For each node, the events that restart it, kill it, and advance its clock. */
@@ -90,7 +92,9 @@ export class StateSearch {
     start: Int32Array,
     faultBounds: FaultBounds,
     stubborn?: StubbornLinks,
+    obsolete?: ObsoleteMessages,
   ) {
+    this.#obsolete = obsolete;
     this.#model = model;
     this.#faultBounds = faultBounds;
     this.#stubborn = stubborn;
@@ -341,6 +345,12 @@ export class StateSearch {
   #record(event: number, way: TraceStep['way']): void {
     const { count } = this;
     this.transitions++;
+    if (this.#obsolete) {
+      const [next, network] = [this.#next, this.#nodeCount];
+      const canKill = this.#incrementCount(next[network + 2]!, 'kills') !== -1;
+      const canDrop = this.#incrementCount(next[network + 2]!, 'drops') !== -1;
+      next[network] = this.#obsolete.remove(next[network]!, next, canKill, canDrop);
+    }
     // Only the first state of each equivalence class is stored, so state IDs and key IDs stay
     // equal.
     const state = this.#hasReduction

@@ -42,7 +42,7 @@ export class OutboundRequests {
   get state(): { lastMsgId: number; requests: unknown } {
     const pending = [...this.#pending].toSorted(([a], [b]) => a - b);
     const requests = pending.map(([msgId, { dest, requester }]) => [msgId, dest, requester]);
-    return { lastMsgId: this.#lastMsgId, requests };
+    return { lastMsgId: this.#lastMsgId, requests: new Set(requests) };
   }
 
   nextMsgId(): number {

@@ -1,0 +1,169 @@
+import type { TransitionFunction } from '../model/transition-function.ts';
+import { PairCache } from './interning.ts';
+import type { NetworkModel } from './network-model.ts';
+import { TakenTransitions } from './taken-transitions.ts';
+
+/*
+ * The obsolete-message reduction for unordered links. After each step, it removes two kinds of
+ * messages from the network:
+ *
+ * 1. A message that changes nothing in any future state of its receiver, and whose replies change
+ *    nothing either, such as gossip about a known value.
+ * 2. A spare copy: a message that can only repeat another message in flight or that message's
+ *    replies, where the repetition changes nothing, such as a second acknowledgment.
+ *
+ * A node's future isn't known during the search, so the reduction assumes that nodes have only the
+ * transitions that were taken so far. If all assumptions still hold when the search ends, then by
+ * induction, each step of a real execution either involves a removed message and has no effect, or
+ * is a step that the reduced search took. Both reach the same node states and client histories.
+ */
+
+/** The answer for a message that can change its receiver, reach a client, or get varying replies. */
+const HAS_EFFECT = -1;
+
+/** Asks what a message does `now`, or what it does `again` after the node has handled one copy. */
+type Question = 'now' | 'again';
+
+/** Answers questions about all future states of a node, and remembers what it assumed. */
+class NodeFutures {
+  readonly #behaviour: TransitionFunction;
+  readonly #getSuccessors: (state: number) => Iterable<number>;
+  /** The answer for each state and message, plus one. */
+  #answers = { now: new PairCache(), again: new PairCache() };
+  #assumptions: [Question, state: number, message: number, replies: number][] = [];
+
+  constructor(behaviour: TransitionFunction, getSuccessors: (state: number) => Iterable<number>) {
+    this.#behaviour = behaviour;
+    this.#getSuccessors = getSuccessors;
+  }
+
+  /**
+   * Returns the ID of a list of replies if, in every state from `state` on, the message changes
+   * nothing and gets those replies. Otherwise returns `HAS_EFFECT`.
+   */
+  getReplies(question: Question, state: number, message: number): number {
+    const answers = this.#answers[question];
+    const known = answers.get(state, message);
+    if (known !== undefined) return known - 1;
+    const replies = this.#getRepliesIn(question, state, message);
+    const reachable = new Set([state]);
+    for (const current of reachable) {
+      const answer = answers.get(current, message);
+      const found =
+        answer === undefined ? this.#getRepliesIn(question, current, message) : answer - 1;
+      if (found === HAS_EFFECT || found !== replies) {
+        answers.add(state, message, HAS_EFFECT + 1);
+        return HAS_EFFECT;
+      }
+      if (answer === undefined)
+        for (const next of this.#getSuccessors(current)) reachable.add(next);
+    }
+    // Validating this assumption also covers these states, because they stay reachable.
+    for (const current of reachable)
+      if (answers.get(current, message) === undefined) answers.add(current, message, replies + 1);
+    this.#assumptions.push([question, state, message, replies]);
+    return replies;
+  }
+
+  /** Asks every question again, and returns whether the answers are still the same. */
+  *validate(): Generator<void, boolean> {
+    const assumptions = this.#assumptions;
+    this.#assumptions = [];
+    this.#answers = { now: new PairCache(), again: new PairCache() };
+    for (const [question, state, message, replies] of assumptions) {
+      if (this.getReplies(question, state, message) !== replies) return false;
+      yield;
+    }
+    return true;
+  }
+
+  #getRepliesIn(question: Question, state: number, message: number): number {
+    const first = this.#behaviour.peekTransition(message, state);
+    if (!first) return HAS_EFFECT;
+    if (question === 'now')
+      return first.next === state && first.answers.length === 0 ? first.sent : HAS_EFFECT;
+    const replies = this.getReplies('now', first.next, message);
+    if (replies === HAS_EFFECT) return HAS_EFFECT;
+    const { sent } = this.#behaviour;
+    const repeatsFirstReply = (reply: number) => sent.getTuple(first.sent).includes(reply);
+    return sent.getTuple(replies).every(repeatsFirstReply) ? replies : HAS_EFFECT;
+  }
+}
+
+/**
+ * Removes obsolete messages during one search. The search is sound only if `validate()` returns
+ * `true` after the last transition was taken.
+ */
+export class ObsoleteMessages {
+  /** Whether a message was removed. */
+  hasRemoved = false;
+  /**
+   * Whether a spare copy was removed while a drop was still possible. Dropping the other copy can
+   * then look like a permanent loss.
+   */
+  hasRemovedDroppableSpare = false;
+  readonly #behaviour: TransitionFunction;
+  readonly #networks: NetworkModel;
+  readonly #keepsDroppableSpares: boolean;
+  /** The futures without and with kills. */
+  readonly #futures: readonly NodeFutures[];
+
+  /** @param keepsDroppableSpares Whether to keep spare copies until no drop is possible. */
+  constructor(
+    behaviour: TransitionFunction,
+    networks: NetworkModel,
+    keepsDroppableSpares: boolean,
+  ) {
+    const taken = new TakenTransitions(behaviour);
+    this.#behaviour = behaviour;
+    this.#networks = networks;
+    this.#keepsDroppableSpares = keepsDroppableSpares;
+    this.#futures = [false, true].map(
+      (canKill) => new NodeFutures(behaviour, (state) => taken.getSuccessors(state, canKill)),
+    );
+  }
+
+  /** Returns the network without its obsolete messages. `cluster` starts with the node state IDs. */
+  remove(network: number, cluster: Int32Array, canKill: boolean, canDrop: boolean): number {
+    const futures = this.#futures[Number(canKill)]!;
+    const ask = (question: Question, message: number) =>
+      futures.getReplies(question, cluster[this.#behaviour.getTargetNode(message)]!, message);
+    // Replies must get no replies of their own, so an endless exchange is never removed.
+    const areSilent = (replies: number, isCopy: (reply: number) => boolean) =>
+      replies === 0 ||
+      (replies !== HAS_EFFECT &&
+        this.#behaviour.sent
+          .getTuple(replies)
+          .every((reply) => ask(isCopy(reply) ? 'again' : 'now', reply) === 0));
+    let rest = network;
+    let messages = this.#networks.getMessages(network);
+    const isInFlight = (message: number) => messages.includes(message);
+    for (let position = messages.length - 1; position >= 0; position--) {
+      const message = messages[position]!;
+      const replies = ask('now', message);
+      if (!areSilent(replies, never)) {
+        if (canDrop && this.#keepsDroppableSpares) continue;
+        // Identical messages are adjacent.
+        const isSpare =
+          messages[position - 1] === message
+            ? areSilent(ask('again', message), always)
+            : areSilent(replies, isInFlight);
+        if (!isSpare) continue;
+        this.hasRemovedDroppableSpare ||= canDrop;
+      }
+      rest = this.#networks.removeMessage(rest, position);
+      messages = this.#networks.getMessages(rest);
+      this.hasRemoved = true;
+    }
+    return rest;
+  }
+
+  /** Returns whether every assumption holds for the transitions taken so far. */
+  *validate(): Generator<void, boolean> {
+    for (const futures of this.#futures) if (!(yield* futures.validate())) return false;
+    return true;
+  }
+}
+
+const never = () => false;
+const always = () => true;
