@@ -17,7 +17,11 @@ const benchmarks = {
     'checkers/linearizability.mjs',
     'checkers/transactions.mjs',
   ],
-  verify: ['Model checker speed and memory', 'verify.mjs', 'verify-nodes.mjs'],
+  verify: [
+    'Model checker speed and largest clusters',
+    'verify/engine.mjs',
+    'verify/cluster-sizes.mjs',
+  ],
   service: ['Replicated writes, against etcd', 'service/service.mjs'],
   actors: [
     'Durable actor throughput, CPU time, and memory',

@@ -1,9 +1,11 @@
 // `npm run bench -- verify` measures the model checker's states per second on two-phase commit,
 // against a handwritten search for that protocol. It then runs the models from Stateright's tests
 // and compares the state counts.
-import { alternate, median, medianRatio, printTable } from './support/compare.mjs';
-import { loadSource } from './support/load-source.mjs';
-import { collectGarbage, timed } from './support/process-time.mjs';
+import { alternate, median, medianRatio, printTable } from '../support/compare.mjs';
+import { loadSource } from '../support/load-source.mjs';
+import { collectGarbage, timed } from '../support/process-time.mjs';
+
+if (process.argv.length > 2) process.exit(); // A name selects searches of `cluster-sizes.mjs`.
 
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 5);
 const MANAGERS = 7;
@@ -45,7 +47,10 @@ function searchWithPlainObjects(managers) {
   return { count: seen.size };
 }
 
-const searches = { 'lab verify': searchTwoPhaseCommit, 'control: plain': searchWithPlainObjects };
+const searches = {
+  'maelstate verify': searchTwoPhaseCommit,
+  'control: plain': searchWithPlainObjects,
+};
 const runs = await alternate(
   Object.fromEntries(
     Object.entries(searches).map(([name, search]) => [
@@ -77,7 +82,7 @@ printTable([
   ['search', 'states', 'states per CPU second', 'control = 1', 'bytes per state'],
   ...Object.keys(searches).map((name) => {
     const { count } = runs[name][0].value;
-    const perState = name === 'lab verify' ? measureBytesPerState().toFixed(0) : '';
+    const perState = name === 'maelstate verify' ? measureBytesPerState().toFixed(0) : '';
     const ratio = medianRatio(speeds[name], speeds['control: plain']).toFixed(2);
     return [name, String(count), median(speeds[name]).toFixed(0), ratio, perState];
   }),
@@ -102,7 +107,7 @@ const published = [
     () => searchTwoPhaseCommit(5, symmetricView),
   ],
   ['Paxos, 3 servers, 2 clients', 16_668, () => searchRegister(paxos(3), 3).search],
-  // The default in lab verify: a message that a node ignores is still consumed.
+  // The default in maelstate verify: a message that a node ignores is still consumed.
   ['Paxos, ignored messages consumed', '', () => searchRegister(paxos(3), 3, 'unordered').search],
 ];
 process.stdout.write("\nmodels from Stateright's tests, one core\n");
