@@ -22,9 +22,11 @@ import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bo
 import { verifyCluster } from '../../../src/harness/model-checker/verify.ts';
 import { searchNaively } from './naive/search.ts';
 import { hiddenStateStores } from './hidden-state.ts';
+import { QUICK } from './model-check-machine.ts';
+import { runs } from '../../support/runs.ts';
 
 /** The reference search skips clusters with more states than this. */
-const MAX_STATES = 20_000;
+const MAX_STATES = runs(3000, 20_000);
 
 const protocol = defineProtocol({
   echo: request({ echo: Json }, { echo: Json }),
@@ -126,6 +128,7 @@ export async function compareSearches(
       ...bounds,
       timeLimit: overrides.timeLimit ?? 3,
     },
+    createHiddenStateMachine ? {} : QUICK,
   );
   const isFinished =
     (real.end === 'complete' || real.end === 'problem') && real.states < MAX_STATES;

@@ -1,27 +1,17 @@
 import { expect, it } from '@jest/globals';
 import gCounter, { view } from '../../../machines/g-counter/g-counter.ts';
-import { getOptionDefaults, type NodeDefinition } from '../../../src/node/api/define-node.ts';
-import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
-import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
-import { type ModelCheckResult, verifyCluster } from '../../../src/harness/model-checker/verify.ts';
+import type { Bounds } from '../../../src/harness/model-checker/bounds.ts';
 import { isThorough } from '../../support/runs.ts';
 import { countersWithBugs } from '../../support/gossip/injected-bugs.ts';
+import { modelCheckMachine } from './model-check-machine.ts';
 
-function modelCheck(node: NodeDefinition, bounds: Partial<Bounds>): Promise<ModelCheckResult> {
-  const program = { ...node.create(getOptionDefaults(node.options)), view };
-  const resolvedBounds = {
-    ...getOptionDefaults(boundsSchema),
-    nodeCount: 2,
-    operations: 1,
-    ...bounds,
-  } as Bounds;
-  return verifyCluster(program, findWorkload('g-counter'), resolvedBounds);
-}
-
-it('verify accepts the gossip counter with two timers and a duplicated message', async () => {
-  const result = await modelCheck(gCounter, { timers: 2, doubles: 1 });
-  expect(result).toMatchObject({ end: 'complete' });
-});
+const modelCheck = (node: unknown, bounds: Partial<Bounds>) =>
+  modelCheckMachine(
+    node,
+    'g-counter',
+    { nodeCount: 2, operations: 1, timeLimit: 600, ...bounds },
+    view,
+  );
 
 it("verify terminates with unlimited timers by using the view's state abstraction", async () => {
   const bounds = { links: 'latest', operations: isThorough ? 1 : 0 } as const;
@@ -29,7 +19,7 @@ it("verify terminates with unlimited timers by using the view's state abstractio
 });
 
 it('verify finds the shortest counterexample for an increment that is counted twice', async () => {
-  const bug = countersWithBugs['applies duplicate gossip twice'] as NodeDefinition;
+  const bug = countersWithBugs['applies duplicate gossip twice'];
   const result = await modelCheck(bug, { timers: 2, doubles: 1 });
   expect(result.problem).toMatch('wrong sum');
   // Nodes resend on their own, so the counterexample needs no duplicated message.

@@ -15,6 +15,7 @@ import {
   describeBounds,
 } from '../../../src/harness/model-checker/bounds.ts';
 import { verifyCluster } from '../../../src/harness/model-checker/verify.ts';
+import { QUICK } from './model-check-machine.ts';
 
 const protocol = defineProtocol({
   add: request({ element: Json }),
@@ -79,7 +80,7 @@ async function findViolation(
     end,
     problem,
     choices = [],
-  } = await verifyCluster(program, findWorkload(workload), bounds);
+  } = await verifyCluster(program, findWorkload(workload), bounds, QUICK);
   // Replaying the counterexample must produce the same violation.
   const target = createMachineTarget(program, findWorkload(workload));
   const ending = getScenarioEnding(target, choices.length > 0 ? choices : ['start 2']);
@@ -150,7 +151,7 @@ it('verify rejects timers and promises created outside the state machine', async
     'echo',
     {},
   );
-  await expect(timer).rejects.toThrow('sets a timer outside its state machine');
+  await expect(timer).rejects.toThrow('calls setTimeout');
   const promise = findViolation(
     createConfig(() => Promise.resolve().then(() => {})),
     'echo',

@@ -324,7 +324,14 @@ it('the number of records written to disk is part of the state', async () => {
 it.each<[string, object]>([
   ['starts a promise, callback', { invoke: { src: fromPromise(async () => {}) } }],
   ['starts a promise, callback', { invoke: { src: fromCallback(() => {}) } }],
-  ['calls setTimeout', { entry: () => void setTimeout(() => {}, 100) }],
 ])('verify refuses a node that %s', async (message, config) => {
   await expect(check(createNode(config))).rejects.toThrow(message);
+});
+
+it('verify treats a message to a node that does not exist as lost', async () => {
+  const send = emit({ type: 'send', dest: 'n3', body: { type: 'fail' } });
+  expect(await check(createNode({ states: { ok: repeat(send) } }))).toMatchObject({
+    end: 'complete',
+    states: 1,
+  });
 });

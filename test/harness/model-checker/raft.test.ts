@@ -14,6 +14,7 @@ import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
 import { type ModelCheckResult, verifyCluster } from '../../../src/harness/model-checker/verify.ts';
 import { runs } from '../../support/runs.ts';
+import { QUICK } from './model-check-machine.ts';
 
 const { service } = linKv;
 
@@ -25,7 +26,7 @@ function createRaftProgram(overrides: object = {}): NodeProgram {
 
 function modelCheck(program: NodeProgram, bounds: Partial<Bounds>): Promise<ModelCheckResult> {
   const resolvedBounds = { ...getOptionDefaults(boundsSchema), operations: 0, ...bounds } as Bounds;
-  return verifyCluster(program, findWorkload('lin-kv'), resolvedBounds);
+  return verifyCluster(program, findWorkload('lin-kv'), resolvedBounds, QUICK);
 }
 
 it('verify finds the shortest counterexample with two leaders when a node votes twice in a term', async () => {

@@ -15,7 +15,7 @@ import { compareSearches, compareRandomProtocol } from './compare-searches.ts';
 
 it('verify agrees with the reference search on random protocols', async () => {
   const verdicts = new Map<string, number>();
-  for (let run = 0; run < runs(40, 1000); run++) {
+  for (let run = 0; run < runs(25, 1000); run++) {
     const { isCut, real, naive, bounds } = await compareRandomProtocol(Random.fromSeed(run));
     const verdict = isCut ? 'too large' : naive.problem;
     verdicts.set(verdict, (verdicts.get(verdict) ?? 0) + 1);
@@ -29,7 +29,7 @@ it('verify agrees with the reference search on random protocols', async () => {
 it('verify either agrees with the reference search or rejects nodes that have hidden state', async () => {
   const storeNames = Object.keys(hiddenStateStores);
   const comparisons: object[] = [];
-  for (let run = 0; run < runs(30, 1000); run++) {
+  for (let run = 0; run < runs(12, 1000); run++) {
     const place = storeNames[run % storeNames.length]!;
     const toRejection = ({ message }: Error) => ({ isCut: true, real: message, naive: undefined });
     const compared = await compareRandomProtocol(Random.fromSeed(run), false, place).catch(

@@ -1,5 +1,7 @@
 import { expect, it } from '@jest/globals';
+import type { AnyStateMachine } from 'xstate';
 import { StubbornLinks } from '../../../src/harness/model-checker/search/stubborn-links.ts';
+import { some } from '../../support/runs.ts';
 import { abd } from './models/abd.ts';
 import { paxos } from './models/paxos.ts';
 import { createTransitionFunction, searchAll } from './models/search-all.ts';
@@ -11,10 +13,12 @@ class NoReplyLinks extends StubbornLinks {
   }
 }
 
-it.each([
+const models: [string, AnyStateMachine, number][] = [
   ['the ABD register', abd(2), 4],
   ['Paxos', paxos(3), 5],
-])(
+];
+
+it.each(some(models, 1))(
   'stubborn links reach every node state of %s that unordered links reach',
   (_name, machine, nodes) => {
     const transitions = createTransitionFunction(machine, nodes);

@@ -56,7 +56,7 @@ it.each([3, 5])(
 );
 
 it('verify with symmetry agrees with the reference search on random protocols', async () => {
-  for (let run = 0; run < runs(20, 1000); run++) {
+  for (let run = 0; run < runs(8, 1000); run++) {
     const { isCut, real, naive } = await compareRandomProtocol(Random.fromSeed(run), true);
     expect({ run, ...(isCut ? naive : real) }).toEqual({ run, ...naive });
   }

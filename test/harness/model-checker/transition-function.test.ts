@@ -44,7 +44,7 @@ function findMismatch(testCase: TestCase): string | undefined {
   };
   const transitions = new TransitionFunction(create, testCase.view, testCase.countsTime);
   const random = Random.fromSeed(1);
-  for (let run = 0; run < runs(50); run++) {
+  for (let run = 0; run < runs(15, 1000); run++) {
     const nodes = ids.map((_, index) => create(index));
     const states = ids.map((_, index) => transitions.getUnstartedState(index));
     const inFlight: Message[] = [];

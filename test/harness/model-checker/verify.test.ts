@@ -9,11 +9,7 @@ import {
   type View,
 } from 'maelstate';
 import { assign, createMachine, setup } from 'xstate';
-import {
-  getOptionDefaults,
-  type NodeDefinition,
-  toNodeDefinition,
-} from '../../../src/node/api/define-node.ts';
+import { type NodeDefinition, toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { findInvariantViolations } from '../../../src/harness/player/ending.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
@@ -22,41 +18,19 @@ import {
   summarizeFinding,
   getStepsToViolation,
 } from '../../../src/harness/player/ending.ts';
-import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
+import type { Bounds } from '../../../src/harness/model-checker/bounds.ts';
 import { getFinalReads } from '../../../src/harness/model-checker/operations.ts';
-import { type ModelCheckResult, verifyCluster } from '../../../src/harness/model-checker/verify.ts';
 import simpleGossip, { view as gossipView } from '../../support/nodes/flood.ts';
 import sharedCounter from '../../../machines/how-to/shared-counter.ts';
 import uniqueIds from '../../../machines/unique-ids/unique-ids.ts';
-
-const modelCheck = (
-  machine: unknown,
-  workload: string,
-  bounds: Partial<Bounds>,
-  view?: View<never>,
-): Promise<ModelCheckResult> => {
-  const program = {
-    ...(toNodeDefinition(machine) as NodeDefinition).create({}),
-    ...(view && { view }),
-  };
-  const resolvedBounds = { ...getOptionDefaults(boundsSchema), ...bounds } as Bounds;
-  return verifyCluster(program, findWorkload(workload), resolvedBounds);
-};
-
-it('verify explores all interleavings of a gossip node', async () => {
-  const result = await modelCheck(simpleGossip, 'broadcast', {
-    nodeCount: 2,
-    drops: 1,
-    doubles: 1,
-  });
-  expect(result).toMatchObject({ end: 'complete' });
-  expect(result.problem).toBeUndefined();
-  expect(result.operations).toEqual(['broadcast 0', 'broadcast 1']);
-});
+import { modelCheckMachine } from './model-check-machine.ts';
 
 it('verify explains how to disable the merging of identical messages', async () => {
   const getMergeReductions = async (bounds: Partial<Bounds>) => {
-    const { reductions } = await modelCheck(simpleGossip, 'broadcast', { nodeCount: 2, ...bounds });
+    const { reductions } = await modelCheckMachine(simpleGossip, 'broadcast', {
+      nodeCount: 2,
+      ...bounds,
+    });
     return reductions.filter((reduction) => reduction.includes('identical message'));
   };
   const hint = ' (disable with a timer bound, such as --timers 3)';
@@ -68,38 +42,46 @@ it('verify explains how to disable the merging of identical messages', async () 
 
 it('verify delivers messages that timers send on stubborn links', async () => {
   const bounds = { nodeCount: 2, links: 'stubborn' } as const;
-  const { end, achieved } = await modelCheck(simpleGossip, 'broadcast', bounds, gossipView);
+  const { end, achieved } = await modelCheckMachine(simpleGossip, 'broadcast', bounds, gossipView);
   expect(end).toBe('complete');
   expect(achieved.get('all nodes have the same values')).toBe(true);
 });
 
 it('verify finds the shortest counterexample for a permanently lost value', async () => {
-  const result = await modelCheck(simpleGossip, 'broadcast', { kills: 1 });
+  const result = await modelCheckMachine(simpleGossip, 'broadcast', { kills: 1 });
   expect(result).toMatchObject({
     end: 'problem',
     problem: 'lost 0',
     choices: ['start 3', 'ask n0 broadcast 0', 'kill n0'],
+    operations: ['broadcast 0', 'broadcast 1'],
   });
 });
 
 it('verify finds no duplicate ID in any interleaving of kills', async () => {
-  const result = await modelCheck(uniqueIds, 'unique-ids', { operations: 3, kills: 2 });
+  const result = await modelCheckMachine(uniqueIds, 'unique-ids', { operations: 3, kills: 2 });
   expect(result).toMatchObject({ end: 'complete' });
 });
 
 it('verify rejects a node that uses a Maelstrom service', async () => {
-  const result = modelCheck(sharedCounter, 'g-counter', { nodeCount: 2 });
+  const result = modelCheckMachine(sharedCounter, 'g-counter', { nodeCount: 2 });
   await expect(result).rejects.toThrow('Cannot model-check node n0: it sends a message to seq-kv');
 });
 
 it('verify starts from the state that a script reaches', async () => {
   const script = 'start 2 line\nask n0 broadcast 7\npass 100\ndrop n0 n1';
-  const result = await modelCheck(simpleGossip, 'broadcast', { script, operations: 0, kills: 1 });
+  const result = await modelCheckMachine(simpleGossip, 'broadcast', {
+    script,
+    operations: 0,
+    kills: 1,
+  });
   expect(result).toMatchObject({ problem: 'lost 7', choices: [...script.split('\n'), 'kill n0'] });
 });
 
 it('verify starts from a new cluster when the script has no steps', async () => {
-  const result = await modelCheck(simpleGossip, 'broadcast', { script: '# nothing yet', kills: 1 });
+  const result = await modelCheckMachine(simpleGossip, 'broadcast', {
+    script: '# nothing yet',
+    kills: 1,
+  });
   expect(result).toMatchObject({
     nodeCount: 3,
     choices: ['start 3', 'ask n0 broadcast 0', 'kill n0'],
@@ -129,14 +111,16 @@ it('verify finds a violation that requires time to pass', async () => {
     node: ({ context }) => ({ note: context.isLate ? 'late' : 'in time' }),
     problem: (nodes) => nodes.find(({ note }) => note === 'late')?.note,
   };
-  const result = await modelCheck(machine, 'echo', { nodeCount: 1, timers: 1 }, view);
+  const result = await modelCheckMachine(machine, 'echo', { nodeCount: 1, timers: 1 }, view);
   expect(result.problem).toBe('late');
   expect(result.choices?.[2]).toMatch(/^pass n0 /);
 });
 
 it('verify rejects a workload that the node does not implement or whose final operations are unsupported', async () => {
-  await expect(modelCheck(uniqueIds, 'broadcast', {})).rejects.toThrow('Unknown request type');
-  await expect(modelCheck(uniqueIds, 'kafka', {})).rejects.toThrow(
+  await expect(modelCheckMachine(uniqueIds, 'broadcast', {})).rejects.toThrow(
+    'Unknown request type',
+  );
+  await expect(modelCheckMachine(uniqueIds, 'kafka', {})).rejects.toThrow(
     /workload "kafka": its final operation "\w+" may modify state/,
   );
   const workload = findWorkload('broadcast');
@@ -170,7 +154,9 @@ describe.each(['read', 'gossip'])('a node that throws while handling %s', (type)
   );
 
   it('produces a counterexample that can be replayed', async () => {
-    const { problem, choices = [] } = await modelCheck(throwing, 'broadcast', { nodeCount: 2 });
+    const { problem, choices = [] } = await modelCheckMachine(throwing, 'broadcast', {
+      nodeCount: 2,
+    });
     expect(problem).toMatch(/^n\d stops: .*no such thing/);
     const program = (toNodeDefinition(throwing) as NodeDefinition).create({});
     const target = createMachineTarget(program, findWorkload('broadcast'));
