@@ -17,21 +17,21 @@ const MIN_INCREASES = 3;
  *   number
  */
 export function findUnboundedCounter(
-  behaviour: TransitionFunction,
+  behavior: TransitionFunction,
   create: (node: number) => ModelNode,
 ): string | undefined {
-  const { states } = behaviour;
+  const { states } = behavior;
   const first = Math.max(0, states.length - RECENT_STATE_COUNT);
   const traces = states
     .slice(first)
-    .map((_, offset) => behaviour.getEventsLeadingTo(first + offset));
+    .map((_, offset) => behavior.getEventsLeadingTo(first + offset));
   const longest = traces.reduce((best, trace) => (trace.length > best.length ? trace : best), []);
   if (longest.length === 0) return undefined;
-  const node = create(behaviour.getTargetNode(longest[0]!));
+  const node = create(behavior.getTargetNode(longest[0]!));
   const lastValues = new Map<string, number>();
   const increases = new Map<string, number>();
   for (const event of longest) {
-    node.handle(behaviour.getEvent(event));
+    node.handle(behavior.getEvent(event));
     for (const [name, number] of collectNumbers(node.snapshot?.context)) {
       const before = lastValues.get(name) ?? number;
       lastValues.set(name, number);

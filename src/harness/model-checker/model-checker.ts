@@ -106,7 +106,7 @@ export class ModelChecker {
       return this.#createResult(reason);
     const { model, create } = this.prepared;
     const isEndless = this.#mode.countsTime && !this.#program.view?.counts;
-    const counter = findUnboundedCounter(model.behaviour, (node) => create(node));
+    const counter = findUnboundedCounter(model.behavior, (node) => create(node));
     return { ...this.#createResult(isEndless ? 'endless' : reason), counter };
   }
 
@@ -116,14 +116,14 @@ export class ModelChecker {
       this.#mode = mode;
       this.prepared = prepareSearch(this.#program, this.#workload, this.#bounds, mode);
     }
-    const { behaviour, networks } = this.prepared.model;
+    const { behavior, networks } = this.prepared.model;
     // Sequence numbers merge clusters whose nodes are in different states, so the transitions from
     // one node state wouldn't cover the future of the other.
-    if (behaviour.hasSequenceNumbers) this.#removes = 'none';
+    if (behavior.hasSequenceNumbers) this.#removes = 'none';
     this.#obsolete =
       this.#removes === 'none'
         ? undefined
-        : new ObsoleteMessages(behaviour, networks, this.#removes !== 'all');
+        : new ObsoleteMessages(behavior, networks, this.#removes !== 'all');
     this.#hasFailedReplay = false;
     this.search = this.prepared.createSearch(this.#obsolete);
     return undefined;
@@ -139,7 +139,7 @@ export class ModelChecker {
         // The live nodes may have recovered through a copy that the search had removed.
         this.#removes = 'all but droppable spares';
       } else if (yield* obsolete.validate()) {
-        if (!this.prepared.model.behaviour.hasSequenceNumbers) return false;
+        if (!this.prepared.model.behavior.hasSequenceNumbers) return false;
       } else if (++this.#wrongAssumptions === MAX_WRONG_ASSUMPTIONS) this.#removes = 'none';
     }
     this.#restart(mode);
@@ -149,7 +149,7 @@ export class ModelChecker {
   /** Runs the current search. Returns `undefined` if it was replaced by a new one. */
   *#runSearch(): Generator<void, ModelCheckResult | undefined> {
     const { search } = this;
-    const { rules, model, getRequiredMode } = this.prepared;
+    const { invariants, model, getRequiredMode } = this.prepared;
     for (let state = 0, nextValidation = FIRST_VALIDATION; ; state++) {
       while (state === search.count && !search.isComplete) {
         search.expand();
@@ -159,7 +159,7 @@ export class ModelChecker {
       if (mode) return this.#restart(mode);
       if (state === search.count) return yield* this.#checkCompleteSearch();
       if (this.#deadlock && state > MAX_STATES_TO_SHORTEN) return this.#deadlock;
-      const problem = rules.findViolation(search.read(state).subarray(0, -1));
+      const problem = invariants.findViolation(search.read(state).subarray(0, -1));
       if (problem === undefined && state !== nextValidation) continue;
       if (state === nextValidation) nextValidation *= 2;
       if (yield* this.#restartIfUnsound()) return undefined;
@@ -172,13 +172,13 @@ export class ModelChecker {
       }
       if (counterexample) return this.#createResult('problem', counterexample);
       if (yield* this.#restartIfUnsound()) return undefined;
-      if (rules.defersFinalReads) {
+      if (invariants.defersFinalReads) {
         const canRefine = this.#mode.mergesMore && model.networks.hasMerged;
         return canRefine
           ? this.#restart({ ...this.#mode, mergesMore: false })
           : this.#createResult('doubtful');
       }
-      rules.defersFinalReads = true;
+      invariants.defersFinalReads = true;
       state--; // Recheck this state, because it may violate another invariant.
     }
   }
@@ -187,8 +187,8 @@ export class ModelChecker {
   *#checkCompleteSearch(): Generator<void, ModelCheckResult | undefined> {
     if (yield* this.#restartIfUnsound()) return undefined;
     const { search } = this;
-    const { rules, model, ids } = this.prepared;
-    const isSettled = (cluster: Int32Array) => rules.isSettled(cluster);
+    const { invariants, model, ids } = this.prepared;
+    const isSettled = (cluster: Int32Array) => invariants.isSettled(cluster);
     // In a reduced search, few states stand for many.
     const size = this.#obsolete?.hasRemoved ? search.transitions : search.count;
     checkSampledTraces(this.#replayContext, Math.min(this.#maxSampledTraces, 10 + size));
@@ -211,13 +211,13 @@ export class ModelChecker {
    */
   #canStabilize(state: number): boolean {
     const { search } = this;
-    const { rules } = this.prepared;
+    const { invariants } = this.prepared;
     const faultFreeSearch = search.createFaultFreeSearch(state);
     for (let stateId = 0; stateId < MAX_STATES_BEYOND_BOUNDS; stateId++) {
       while (stateId === faultFreeSearch.count && !faultFreeSearch.isComplete)
         faultFreeSearch.expand();
       if (stateId === faultFreeSearch.count) return false;
-      if (rules.isSettled(faultFreeSearch.read(stateId).subarray(0, -1))) return true;
+      if (invariants.isSettled(faultFreeSearch.read(stateId).subarray(0, -1))) return true;
     }
     return false;
   }
@@ -226,12 +226,12 @@ export class ModelChecker {
     const { search } = this;
     const { model } = this.prepared;
     const { count: states, transitions, depth } = search;
-    return { states, transitions, depth, hasTimers: model.behaviour.hasTimers };
+    return { states, transitions, depth, hasTimers: model.behavior.hasTimers };
   }
 
   #createResult(end: SearchEndReason, counterexample?: Counterexample): ModelCheckResult {
     const { search } = this;
-    const { ids, operations, rules } = this.prepared;
+    const { ids, operations, invariants } = this.prepared;
     const { count: states, transitions, depth } = search;
     return {
       end,
@@ -242,21 +242,21 @@ export class ModelChecker {
       states,
       transitions,
       depth,
-      achieved: rules.achieved,
+      achieved: invariants.achieved,
       ...counterexample,
     };
   }
 
   get #reductions(): string[] {
     const { search } = this;
-    const { isBegun, model } = this.prepared;
-    const { behaviour, networks } = model;
+    const { sendsOnStart, model } = this.prepared;
+    const { behavior, networks } = model;
     const canSync = this.#program.stores && this.#bounds.kills > 0;
     // Stubborn links merge identical messages regardless of the timer bound.
     const hint =
       this.#bounds.links === 'stubborn' ? '' : ' (disable with a timer bound, such as --timers 3)';
     const reductions = [
-      isBegun &&
+      sendsOnStart &&
         'Messages that nodes send at initial startup are delivered before the search begins',
       this.#obsolete?.hasRemoved === true &&
         'Obsolete messages, which can no longer have an effect, are removed',
@@ -264,10 +264,10 @@ export class ModelChecker {
         `A message that a timer resends is merged with an identical message in flight${hint}`,
       networks.hasHitMessageLimit &&
         `A link holds at most ${MAX_IDENTICAL_MESSAGES} identical messages at a time${hint}`,
-      (behaviour.hasAbstraction || search.hasMergedStates) &&
+      (behavior.hasAbstraction || search.hasMergedStates) &&
         "States that are equivalent under the view's `counts` or `symmetry` are merged",
-      behaviour.usage.has('random') && 'Each node start uses one fixed sequence of random numbers',
-      behaviour.usage.has('requests') && 'Request IDs are renumbered, because no node reads them',
+      behavior.usage.has('random') && 'Each node start uses one fixed sequence of random numbers',
+      behavior.usage.has('requests') && 'Request IDs are renumbered, because no node reads them',
       this.#mode.countsTime &&
         'Clocks advance in large steps, so most instants between two timers are skipped',
       canSync &&
@@ -279,7 +279,7 @@ export class ModelChecker {
   get #replayContext() {
     const { search } = this;
     const { create, model } = this.prepared;
-    return { search, create, behaviour: model.behaviour, load: () => this.#program.another?.() };
+    return { search, create, behavior: model.behavior, load: () => this.#program.another?.() };
   }
 
   /**
@@ -291,7 +291,7 @@ export class ModelChecker {
   #replay(state: number, expected?: string): Counterexample | undefined {
     const { search } = this;
     const { initialSteps, model } = this.prepared;
-    const { behaviour, networks, clients: histories } = model;
+    const { behavior, networks, clients: histories } = model;
     const steps = search.getTrace(state);
     if (expected !== undefined) checkTraceDeterminism(steps, this.#replayContext);
     const waiting = [...networks.getMessages(search.read(state).at(-3) as number)];
@@ -299,7 +299,7 @@ export class ModelChecker {
       start: search.read(0),
       steps,
       waiting: this.#bounds.links === 'latest' ? waiting : undefined,
-      behaviour,
+      behavior,
       histories,
     };
     const subject = createMachineTarget(this.#program, this.#workload, expected !== undefined);

@@ -74,8 +74,8 @@ export function prepareSearch(
   const networks = new NetworkModel({
     links,
     sent: transitions.sent,
-    linkOf: (message) => transitions.getLinkId(message),
-    kindOf: (message) => transitions.getMessageClass(message),
+    getLink: (message) => transitions.getLinkId(message),
+    getMessageClass: (message) => transitions.getMessageClass(message),
     expireReusedIds: (waiting, sent) => transitions.expireReusedIds(waiting, sent),
     isBounded: () => bounds.timers === undefined && transitions.hasTimers,
     mergesMore,
@@ -89,7 +89,7 @@ export function prepareSearch(
   const finalReads = getFinalReads(workload, ids.length);
   const histories = new ClientHistories(transitions, workload, operations, finalReads);
   const model: ClusterModel & { clients: ClientHistories } = {
-    behaviour: transitions,
+    behavior: transitions,
     networks,
     clients: histories,
   };
@@ -137,11 +137,11 @@ export function prepareSearch(
     ids,
     create,
     model,
-    isBegun: sendsOnStart,
+    sendsOnStart,
     operations: operations.map((operation) => formatOperationText(workload, operation)),
     createSearch: (obsolete?: ObsoleteMessages) =>
       new StateSearch(model, cluster, bounds, stubborn, obsolete),
-    rules: new Invariants({ model, view, ends: finalReadChecker }),
+    invariants: new Invariants({ model, view, finalReads: finalReadChecker }),
   };
 }
 
@@ -160,7 +160,7 @@ function getStartFingerprints(
         transitions.getTransition(transitions.internEvent(node, { verb }), from).next;
       const started = applyEvent(state, 'restart');
       states[node] = applyEvent(started, 'kill');
-      return transitions.states[started]!.shapes!;
+      return transitions.states[started]!.fingerprints!;
     }),
   );
 }

@@ -96,7 +96,7 @@ export class Committer {
   }
 
   /** Calls `callback` when `full` becomes `false`, or immediately if it already is. */
-  onceRoom(callback: () => void): void {
+  onceWritable(callback: () => void): void {
     if (this.full) this.#onWritable.push(callback);
     else callback();
   }

@@ -40,19 +40,19 @@ function getNodeStates(result: Run): Set<string> {
   const describe = (state: number, index: number) =>
     getOrAdd(descriptions, state, () => {
       const node = create(index);
-      for (const event of model.behaviour.getEventsLeadingTo(state))
-        node.handle(model.behaviour.getEvent(event));
-      return hash('sha1', serializeState([node.memory, model.behaviour.countsTime && node.now]));
+      for (const event of model.behavior.getEventsLeadingTo(state))
+        node.handle(model.behavior.getEvent(event));
+      return hash('sha1', serializeState([node.memory, model.behavior.countsTime && node.now]));
     });
   return observe(result, (nodes, history) =>
-    JSON.stringify([nodes.map(describe), model.clients.about(history)]),
+    JSON.stringify([nodes.map(describe), model.clients.describe(history)]),
   );
 }
 
 /** Returns each combination of node views, in any order. */
 function getViews(result: Run): Set<string> {
-  const { states, views } = result.checker.prepared.model.behaviour;
-  const describe = (state: number) => serializeState(views[states[state]!.seen]);
+  const { states, views } = result.checker.prepared.model.behavior;
+  const describe = (state: number) => serializeState(views[states[state]!.viewId]);
   return observe(result, (nodes) => nodes.map(describe).toSorted().join());
 }
 
@@ -97,7 +97,7 @@ export function compareReductions(seed: number) {
     drops: bounds.drops,
     duplicates: bounds.doubles,
     kills: bounds.kills,
-    clock: full.checker.prepared.model.behaviour.countsTime,
+    clock: full.checker.prepared.model.behavior.countsTime,
     rpc: hasRequests,
     child: features.child,
     [full.verdict.end]: true,

@@ -33,7 +33,7 @@ describe.each([6, 100])('NetworkModel with %i messages', (count) => {
     const networks = new NetworkModel({
       links,
       sent: new TupleInterner(),
-      linkOf: (message) => message % 2,
+      getLink: (message) => message % 2,
     });
     return networks.copyMessages(networks.intern(sent));
   };

@@ -22,7 +22,10 @@ it.each(some(models, 1))(
   'stubborn links reach every node state of %s that unordered links reach',
   (_name, machine, nodes) => {
     const transitions = createTransitionFunction(machine, nodes);
-    const createIdleClients = () => ({ asks: () => [], after: (history: number) => history });
+    const createIdleClients = () => ({
+      getEnabledRequests: () => [],
+      getNextHistory: (history: number) => history,
+    });
     const listNodeStates = (
       links: 'unordered' | 'stubborn',
       stubbornLinks?: typeof StubbornLinks,

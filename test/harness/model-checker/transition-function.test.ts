@@ -9,10 +9,8 @@ import {
 } from '../../../src/node/api/define-node.ts';
 import type { View } from '../../../src/node/api/view.ts';
 import { Random } from '../../../src/harness/cluster/time/random.ts';
-import {
-  TransitionFunction,
-  type NodeTransition,
-} from '../../../src/harness/model-checker/model/transition-function.ts';
+import { TransitionFunction } from '../../../src/harness/model-checker/model/transition-function.ts';
+import type { NodeTransition } from '../../../src/harness/model-checker/model/node-transition.ts';
 import { type NodeEvent, ModelNode } from '../../../src/harness/model-checker/model/model-node.ts';
 import type { Body, Message } from '../../../src/node/wire/message.ts';
 import { runs } from '../../support/runs.ts';
@@ -59,8 +57,8 @@ function findMismatch(testCase: TestCase): string | undefined {
       const real = transitions.recordTransition(node, messages, state, number);
       inFlight.push(...messages.filter(({ dest }) => dest.startsWith('n')));
       states[index] = cached.next;
-      const serialize = ({ next, sent, answers }: NodeTransition) =>
-        JSON.stringify([next, sent, answers]);
+      const serialize = ({ next, sent, clientReplies }: NodeTransition) =>
+        JSON.stringify([next, sent, clientReplies]);
       return serialize(cached) === serialize(real);
     };
     const step = (): boolean => {

@@ -13,7 +13,7 @@ it('Committer applies backpressure until the startup record is durable', () => {
   });
   const notifications: string[] = [];
   committer.start(1, () => notifications.push('started'));
-  committer.onceRoom(() => notifications.push('room'));
+  committer.onceWritable(() => notifications.push('room'));
   expect([committer.full, notifications]).toEqual([true, []]);
   written.shift()?.();
   expect([committer.full, notifications]).toEqual([false, ['started', 'room']]);

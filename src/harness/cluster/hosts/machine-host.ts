@@ -80,7 +80,7 @@ export class MachineHost implements Host {
       isApart: areModulesIsolated,
       clock,
       disk,
-      skewOf: wallClocks && (() => wallClocks.readSkew(id, clock.now() / NANOSECONDS_PER_MS)),
+      getSkewMs: wallClocks && (() => wallClocks.readSkew(id, clock.now() / NANOSECONDS_PER_MS)),
       generateSeed: () => random.index(2 ** 32) | 0,
       soon: (callback) => clock.setTimeout(callback, 0),
       send: callbacks.onMessage,

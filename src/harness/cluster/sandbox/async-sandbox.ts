@@ -27,14 +27,14 @@ const MICROTASK_TYPES = new Set(['PROMISE', 'TickObject', 'Microtask']);
 
 let hasMicrotasks = false;
 /** Real asynchronous work that nodes started since the last call to `drainNodeMicrotasks`. */
-const startedResources: { world: Sandbox; kind: string }[] = [];
+const startedResources: { sandbox: Sandbox; kind: string }[] = [];
 
 const hook = asyncHooks.createHook({
   init(_id, kind) {
     const sandbox = sandboxStorage.getStore();
     if (!sandbox) return;
     hasMicrotasks = true;
-    if (!MICROTASK_TYPES.has(kind)) startedResources.push({ world: sandbox, kind });
+    if (!MICROTASK_TYPES.has(kind)) startedResources.push({ sandbox, kind });
   },
   promiseResolve() {
     if (sandboxStorage.getStore()) hasMicrotasks = true;
@@ -101,7 +101,7 @@ export async function drainNodeMicrotasks(): Promise<void> {
     // The callback runs after the microtask queue is empty and before any timer or I/O callback.
     await new Promise<void>((resolve) => process.nextTick(flushRejections, resolve));
   }
-  for (const { world: sandbox, kind } of startedResources.splice(0)) sandbox.onOutsideWork?.(kind);
+  for (const { sandbox, kind } of startedResources.splice(0)) sandbox.onOutsideWork?.(kind);
 }
 
 /**

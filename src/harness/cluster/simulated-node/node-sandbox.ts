@@ -11,7 +11,7 @@ interface NodeSandboxOptions extends Pick<Sandbox, 'log' | 'crash' | 'onOutsideW
   timers: PausableClock;
   time: SimulatedClock;
   /** Returns the node's current clock skew, in milliseconds. */
-  skewOf?: (() => number) | undefined;
+  getSkewMs?: (() => number) | undefined;
   /**
    * The seed for this start of the node. `Math.random` uses a different sequence than the `random`
    * function in the machine's input.
@@ -53,8 +53,8 @@ export class NodeSandbox implements Sandbox {
    * call `onUse`.
    */
   get wallClock(): number {
-    const { time, skewOf = () => 0 } = this.#options;
-    return SIMULATION_EPOCH_MS + skewOf() + time.now() / NANOSECONDS_PER_MS;
+    const { time, getSkewMs = () => 0 } = this.#options;
+    return SIMULATION_EPOCH_MS + getSkewMs() + time.now() / NANOSECONDS_PER_MS;
   }
 
   /**

@@ -41,7 +41,7 @@ interface SimulatedNodeOptions extends Pick<NodeEnvironment, 'chooseRequestId' |
   /** The clock that all nodes share. If omitted, the node gets its own clock. */
   clock?: SimulatedClock;
   /** Returns the node's current clock skew, in milliseconds. */
-  skewOf?: (() => number) | undefined;
+  getSkewMs?: (() => number) | undefined;
   /** Generates a seed each time the node starts. */
   generateSeed: () => number;
   disk?: NodeDisk | undefined;
@@ -151,7 +151,7 @@ export class SimulatedNode {
 
   /** Starts or restarts the node. The node is idle until it receives `init`. */
   start(): void {
-    const { skewOf, soon, send, log, onEnd, inspect, onActor, onOutsideWork, onUse } =
+    const { getSkewMs, soon, send, log, onEnd, inspect, onActor, onOutsideWork, onUse } =
       this.#options;
     const seed = this.#options.generateSeed();
     const timers = new PausableClock(this.#time, (callback) => {
@@ -163,7 +163,7 @@ export class SimulatedNode {
     });
     const sandbox = new NodeSandbox({
       time: this.#time,
-      skewOf,
+      getSkewMs,
       seed,
       timers,
       log: (text) => notifyHarness(() => log(text)),

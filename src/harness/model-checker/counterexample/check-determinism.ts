@@ -2,7 +2,7 @@ import type { NodeProgram } from '../../../node/api/define-node.ts';
 import type { Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { Random } from '../../cluster/time/random.ts';
-import type { TraceStep } from '../model/transition-function.ts';
+import type { TraceStep } from '../model/node-transition.ts';
 import { checkSymmetry, type ReplayContext } from '../properties/check-symmetry.ts';
 import type { NodeEvent, ModelNode } from '../model/model-node.ts';
 
@@ -23,8 +23,8 @@ const RANDOM_WALK_STEPS = 25;
  * @throws UsageError if a node behaves differently than it did during the search
  */
 export function checkSampledTraces(context: ReplayContext, traceCount: number): void {
-  const { search, behaviour } = context;
-  const { symmetry } = behaviour;
+  const { search, behavior } = context;
+  const { symmetry } = behavior;
   const { count } = search;
   const random = Random.fromSeed(0);
   let programs: (NodeProgram | undefined)[] = [];
@@ -47,7 +47,7 @@ export function checkSampledTraces(context: ReplayContext, traceCount: number): 
  */
 export function checkTraceDeterminism(
   steps: readonly TraceStep[],
-  { behaviour, search, create, load }: ReplayContext,
+  { behavior, search, create, load }: ReplayContext,
   programs: (NodeProgram | undefined)[] = [],
 ): void {
   const start = search.read(0);
@@ -59,16 +59,16 @@ export function checkTraceDeterminism(
    */
   const applyEvent = (index: number, event: number, actualEvent: NodeEvent) => {
     const replica = nodes.get(index)!;
-    const expected = behaviour.getTransition(event, replica.state);
-    const actual = behaviour.splitMessages(replica.node.handle(actualEvent));
+    const expected = behavior.getTransition(event, replica.state);
+    const actual = behavior.splitMessages(replica.node.handle(actualEvent));
     const [before, after] = [
-      behaviour.sent.getTuple(expected.sent),
-      behaviour.sent.getTuple(actual.sent),
+      behavior.sent.getTuple(expected.sent),
+      behavior.sent.getTuple(actual.sent),
     ];
     const isSame =
-      behaviour.hasReached(replica.node, expected.next, replica.state, event) &&
-      behaviour.areEquivalent(before, after) &&
-      JSON.stringify(expected.answers) === JSON.stringify(actual.answers);
+      behavior.hasReached(replica.node, expected.next, replica.state, event) &&
+      behavior.areEquivalent(before, after) &&
+      JSON.stringify(expected.clientReplies) === JSON.stringify(actual.clientReplies);
     if (!isSame) throw new UsageError(describeHiddenState(replica.node.id, actualEvent));
     replica.state = expected.next;
     return [...before].map((message, position) => [message, after[position]!] as const);
@@ -77,20 +77,20 @@ export function checkTraceDeterminism(
     programs[index] ??= load();
     nodes.set(index, {
       node: create(index, programs[index]),
-      state: behaviour.getUnstartedState(index),
+      state: behavior.getUnstartedState(index),
     });
-    for (const event of behaviour.getEventsLeadingTo(start[index]!)) {
-      applyEvent(index, event, behaviour.getEvent(event));
+    for (const event of behavior.getEventsLeadingTo(start[index]!)) {
+      applyEvent(index, event, behavior.getEvent(event));
     }
   };
-  for (const { way, event } of steps) {
-    const index = behaviour.getTargetNode(event);
-    const [actualEvent = behaviour.getEvent(event), ...others] = sent.get(event) ?? [];
-    if (way !== 'doubled') sent.set(event, others);
-    if (way === 'lost') continue;
+  for (const { kind, event } of steps) {
+    const index = behavior.getTargetNode(event);
+    const [actualEvent = behavior.getEvent(event), ...others] = sent.get(event) ?? [];
+    if (kind !== 'duplicate') sent.set(event, others);
+    if (kind === 'drop') continue;
     if (!nodes.has(index)) startNode(index);
     for (const [message, actualMessage] of applyEvent(index, event, actualEvent)) {
-      sent.set(message, [...(sent.get(message) ?? []), behaviour.getMessage(actualMessage)]);
+      sent.set(message, [...(sent.get(message) ?? []), behavior.getMessage(actualMessage)]);
     }
   }
 }

@@ -12,7 +12,8 @@ import { formatMessageStep, findMatchingMessage } from '../../player/next-step.t
 import { getOrAdd } from '../../utils/get-or-add.ts';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import type { TransitionFunction, TraceStep } from '../model/transition-function.ts';
+import type { TransitionFunction } from '../model/transition-function.ts';
+import type { TraceStep } from '../model/node-transition.ts';
 import type { ClientHistories } from '../properties/client-histories.ts';
 import { getMaxIdleMs } from '../model/model-node.ts';
 import { getRequest, isRenumbered, isStale } from '../model/request-ids.ts';
@@ -27,7 +28,7 @@ interface Trace {
    * messages must be dropped.
    */
   waiting: readonly number[] | undefined;
-  behaviour: TransitionFunction;
+  behavior: TransitionFunction;
   histories: ClientHistories;
 }
 
@@ -39,37 +40,37 @@ interface Trace {
  *   send
  */
 export function convertTraceToSteps(
-  { start, steps, waiting, behaviour, histories }: Trace,
+  { start, steps, waiting, behavior, histories }: Trace,
   subject: ScenarioTarget,
   initialSteps: readonly string[],
 ): readonly string[] | undefined {
   const play = new Stepper(subject, initialSteps);
   const matcher = new MessageMatcher(play);
   const states = [...start];
-  for (const { way, event } of steps) {
-    const nodeEvent = behaviour.getEvent(event);
-    const index = behaviour.getTargetNode(event);
+  for (const { kind, event } of steps) {
+    const nodeEvent = behavior.getEvent(event);
+    const index = behavior.getTargetNode(event);
     const node = play.nodes[index]!;
     if ('verb' in nodeEvent) {
       matcher.choose(formatStep(toNodeStep(node, nodeEvent)));
     } else if (nodeEvent.src.startsWith('n')) {
       const message = matcher.find(nodeEvent);
       if (!message) return undefined;
-      if (way === 'doubled') play.choose(formatMessageStep('double', play, message));
-      matcher.choose(formatMessageStep(way === 'lost' ? 'drop' : 'deliver', play, message));
+      if (kind === 'duplicate') play.choose(formatMessageStep('double', play, message));
+      matcher.choose(formatMessageStep(kind === 'drop' ? 'drop' : 'deliver', play, message));
     } else if (nodeEvent.body.msg_id === 1) {
       // Only the first request of an operation is a step. The stepper's client sends the rest
       // automatically.
       const operation = histories.operations[Number(nodeEvent.src.slice(1)) - 1]!;
       matcher.choose(`ask ${node.id} ${formatOperationText(subject.workload, operation)}`);
     }
-    if (way === 'lost') continue;
-    const { next, sent } = behaviour.getTransition(event, states[index]!);
+    if (kind === 'drop') continue;
+    const { next, sent } = behavior.getTransition(event, states[index]!);
     states[index] = next;
-    for (const message of behaviour.sent.getTuple(sent)) matcher.add(behaviour.getMessage(message));
+    for (const message of behavior.sent.getTuple(sent)) matcher.add(behavior.getMessage(message));
   }
   if (waiting) {
-    const inFlight = new Set(waiting.map((message) => matcher.find(behaviour.getMessage(message))));
+    const inFlight = new Set(waiting.map((message) => matcher.find(behavior.getMessage(message))));
     for (const message of play.waiting) {
       if (!inFlight.has(message)) play.choose(formatMessageStep('drop', play, message));
     }

@@ -163,7 +163,7 @@ export class ModelNode {
   }
 
   /** The remaining time of each timer. */
-  get untilDue(): readonly number[] {
+  get remainingTimes(): readonly number[] {
     return this.#timers.map(({ dueAt }) => dueAt - this.#clock.now());
   }
 

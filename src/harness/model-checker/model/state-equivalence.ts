@@ -5,12 +5,12 @@ import { serializeState } from '../../cluster/simulated-node/serialize-state.ts'
 import { StringInterner } from '../search/interning.ts';
 
 /**
- * The abstract form of a node state or message. `shape` is its fingerprint without sequence
- * numbers. `numbers` lists the sequence numbers, each with the ID of its directed link in `way`.
+ * The abstract form of a node state or message. `fingerprint` excludes sequence
+ * numbers. `numbers` lists the sequence numbers, each with the ID of its directed link in `linkId`.
  */
 export interface NodeStateOutline {
-  shape: number;
-  numbers: readonly { way: number; number: number }[];
+  fingerprint: number;
+  numbers: readonly { linkId: number; number: number }[];
 }
 
 /**
@@ -22,7 +22,7 @@ export class StateEquivalence {
   /** Whether `counts` has reported a sequence number. */
   hasSequenceNumbers = false;
   readonly #counts: View<never>['counts'];
-  readonly #shapes = new StringInterner();
+  readonly #fingerprints = new StringInterner();
   readonly #linkIds = new StringInterner();
 
   constructor(counts: View<never>['counts']) {
@@ -43,10 +43,10 @@ export class StateEquivalence {
     now = 0,
     onText?: (text: string) => void,
   ): NodeStateOutline {
-    const numbers: { way: number; number: number }[] = [];
+    const numbers: { linkId: number; number: number }[] = [];
     const add = (link: string, number: number) => {
       this.hasSequenceNumbers = true;
-      numbers.push({ way: this.#linkIds.intern(link), number });
+      numbers.push({ linkId: this.#linkIds.intern(link), number });
     };
     const counting = {
       age: (time: number, oldest: number) => Math.min(now - time, oldest),
@@ -59,7 +59,7 @@ export class StateEquivalence {
       counts && ((name, part, owner) => counts(name, part, owner, counting)),
     );
     onText?.(text);
-    return { shape: this.#shapes.intern(hash('sha256', text, 'base64')), numbers };
+    return { fingerprint: this.#fingerprints.intern(hash('sha256', text, 'base64')), numbers };
   }
 
   /**
@@ -68,18 +68,18 @@ export class StateEquivalence {
    */
   createKey(outlines: readonly NodeStateOutline[], rest: Int32Array): number[] {
     const tuple = Array.from(rest);
-    const sequenceNumbers: { way: number; number: number; index: number }[] = [];
-    for (const { shape, numbers } of outlines) {
-      tuple.push(shape);
-      for (const { way, number } of numbers)
-        sequenceNumbers.push({ way, number, index: tuple.push(0) - 1 });
+    const sequenceNumbers: { linkId: number; number: number; index: number }[] = [];
+    for (const { fingerprint, numbers } of outlines) {
+      tuple.push(fingerprint);
+      for (const { linkId, number } of numbers)
+        sequenceNumbers.push({ linkId, number, index: tuple.push(0) - 1 });
     }
-    sequenceNumbers.sort((a, b) => a.way - b.way || a.number - b.number);
-    let last = { way: -1, number: 0, index: 0 };
+    sequenceNumbers.sort((a, b) => a.linkId - b.linkId || a.number - b.number);
+    let last = { linkId: -1, number: 0, index: 0 };
     let rank = 0;
     // Only the order of the numbers matters, and which of them are consecutive.
     for (const entry of sequenceNumbers) {
-      const isFirst = entry.way !== last.way;
+      const isFirst = entry.linkId !== last.linkId;
       rank = isFirst ? Math.min(2, entry.number) : rank + Math.min(2, entry.number - last.number);
       tuple[entry.index] = rank | 0; // Tuples hold 32-bit integers.
       last = entry;

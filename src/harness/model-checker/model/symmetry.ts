@@ -30,14 +30,14 @@ export type PermutedFingerprints = Int32Array;
 interface NumberedCluster {
   nodes: readonly PermutedFingerprints[];
   messages: Int32Array;
-  messageOf: (message: number) => Message;
+  getMessage: (message: number) => Message;
   /** Whether message order matters, and whether equal messages count only once. */
   links: Pick<NetworkModel, 'isOrdered' | 'areSets'>;
   history: number;
   /** Returns the contents of a client history, with nodes identified by their ID strings. */
-  about: ((history: number) => unknown) | undefined;
+  describeHistory: ((history: number) => unknown) | undefined;
   /** The packed counts of the faults and timers used so far. */
-  spent: number;
+  faultCounts: number;
 }
 
 /**
@@ -131,7 +131,7 @@ export class Symmetry {
     this.allowed = this.allowed.filter((permutation) => {
       const { to } = this.#permutations[permutation]!;
       return starts.every((nodes) =>
-        nodes.every((shapes, node) => shapes[permutation] === nodes[to[node]!]![0]),
+        nodes.every((fingerprints, node) => fingerprints[permutation] === nodes[to[node]!]![0]),
       );
     });
   }
@@ -141,10 +141,12 @@ export class Symmetry {
    * equal keys.
    */
   getCanonicalKey(cluster: NumberedCluster): Int32Array {
-    const { nodes, messages, messageOf, links, history, about, spent } = cluster;
-    const historyShapes = (this.#histories[history] ??= this.computeFingerprints(about?.(history)));
+    const { nodes, messages, getMessage, links, history, describeHistory, faultCounts } = cluster;
+    const historyFingerprints = (this.#histories[history] ??= this.computeFingerprints(
+      describeHistory?.(history),
+    ));
     const getFingerprint = (message: number, permutation: number) => {
-      const { src, dest, body } = messageOf(message);
+      const { src, dest, body } = getMessage(message);
       return (this.#messages[message] ??= this.computeFingerprints([src, dest, body]))[
         permutation
       ]!;
@@ -158,7 +160,7 @@ export class Symmetry {
       let waiting: Int32Array;
       if (links.isOrdered) {
         const getPermutedLink = (message: number) => {
-          const { src, dest } = messageOf(message);
+          const { src, dest } = getMessage(message);
           return 1000 * to[Number(dest.slice(1))]! + to[Number(src.slice(1))]!;
         };
         const byLink = [...messages].toSorted((a, b) => getPermutedLink(a) - getPermutedLink(b));
@@ -167,10 +169,10 @@ export class Symmetry {
         waiting = messages.map((message) => getFingerprint(message, permutation)).toSorted();
       }
       if (links.areSets)
-        waiting = waiting.filter((shape, position) => shape !== waiting[position + 1]);
+        waiting = waiting.filter((fingerprint, position) => fingerprint !== waiting[position + 1]);
       const key = Int32Array.from([
-        spent,
-        historyShapes[permutation]!,
+        faultCounts,
+        historyFingerprints[permutation]!,
         ...permutedStates,
         ...waiting,
       ]);

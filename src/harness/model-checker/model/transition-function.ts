@@ -1,77 +1,19 @@
 import type { NodeView, View } from '../../../node/api/view.ts';
 import type { Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import type { NodeStep } from '../../stepper/base-stepper.ts';
-import { type AwaitedSender } from '../../stepper/deadlock.ts';
 import { IncomparableValue, serializeState } from '../../cluster/simulated-node/serialize-state.ts';
 import { StateEquivalence, type NodeStateOutline } from './state-equivalence.ts';
 import type { NetworkModel } from '../search/network-model.ts';
 import { PairCache, StringInterner, TupleInterner } from '../search/interning.ts';
 import type { NodeEvent, NodeUsage, ModelNode } from './model-node.ts';
+import type { EventKind, LocalNodeState, NodeTransition } from './node-transition.ts';
 import { makeStale, reusesId } from './request-ids.ts';
-import type { PermutedFingerprints, Symmetry } from './symmetry.ts';
-
-/** One step of a trace through the state space. */
-export interface TraceStep {
-  /**
-   * How the event occurs. `happens` is a normal step, `lost` and `doubled` drop or duplicate a
-   * message, and `fault` kills a node or restarts it with an empty disk.
-   */
-  way: 'happens' | 'lost' | 'doubled' | 'fault';
-  event: number;
-}
-
-/** The kind of a node event: a step such as `kill` or `fire`, or the delivery of a message. */
-type EventKind = NodeStep['verb'] | 'node message' | 'client request';
-
-/** The result of applying an event to a node state. */
-export interface NodeTransition {
-  /** The ID of this transition. */
-  number: number;
-  /** The ID of the node's next state. */
-  next: number;
-  /** The messages sent to other nodes, as the ID of a tuple in `TransitionFunction.sent`. */
-  sent: number;
-  /** The replies to clients. */
-  answers: readonly Message[];
-  /** The features that the node used. */
-  usage: readonly NodeUsage[];
-  /** Whether `getTransition` has returned the transition. */
-  isTaken: boolean;
-}
+import type { Symmetry } from './symmetry.ts';
 
 /**
  * Maximum number of live nodes that are cached for reuse, each in the last state that it reached.
  */
 const MAX_CACHED_NODES = 5000;
-
-/** The local state of one node. */
-export interface LocalNodeState {
-  node: number;
-  /**
-   * The predecessor state and the event that first led here. Both are -1 for a node that has never
-   * started.
-   */
-  before: number;
-  event: number;
-  isRunning: boolean;
-  /** Whether the node was killed permanently. */
-  isGone: boolean;
-  /** IDs of the timer events that are enabled in this state. */
-  timers: readonly number[];
-  /** The kind of sender that the node is waiting for. Always `nothing` while a timer is set. */
-  awaits: AwaitedSender;
-  /** The node's view, as an index into `TransitionFunction.views`. */
-  seen: number;
-  outline: NodeStateOutline;
-  /**
-   * The state's fingerprint under each permutation of the nodes. Set only if the view defines
-   * `symmetry`.
-   */
-  shapes: PermutedFingerprints | undefined;
-  /** Describes why the node stopped unexpectedly, or the transition invariant that it violated. */
-  failure: string | undefined;
-}
 
 /**
  * The memoized transition function of the nodes. A transition depends only on the node's state and
@@ -198,7 +140,7 @@ export class TransitionFunction {
     if (!this.hasAbstraction)
       return this.#internState(node, this.getTargetNode(event), before, event) === expected;
     const [expectedState, actual] = [this.states[expected]!, this.#observe(node, before)];
-    return expectedState.seen === actual.seen && expectedState.failure === actual.failure;
+    return expectedState.viewId === actual.viewId && expectedState.failure === actual.failure;
   }
 
   /** Returns whether two message lists are pairwise equivalent under the view's `counts`. */
@@ -252,7 +194,7 @@ export class TransitionFunction {
   #runTransition(event: number, state: number): NodeTransition {
     const node = this.#acquireNode(state);
     const transition = this.recordTransition(node, node.handle(this.getEvent(event)), state, event);
-    this.#transitionIds.add(state, event, transition.number);
+    this.#transitionIds.add(state, event, transition.id);
     this.#cachedNodes.set(transition.next, node);
     if (this.#cachedNodes.size > MAX_CACHED_NODES)
       this.#cachedNodes.delete(this.#cachedNodes.keys().next().value as number);
@@ -269,22 +211,22 @@ export class TransitionFunction {
     state: number,
     event: number,
   ): NodeTransition {
-    const { sent, answers } = this.splitMessages(messages);
+    const { sent, clientReplies } = this.splitMessages(messages);
     const next = this.#internState(node, this.getTargetNode(event), state, event);
-    const number = this.#transitions.length;
-    const reaction = { number, next, sent, answers, usage: [...node.usage], isTaken: false };
-    this.#transitions.push(reaction);
-    return reaction;
+    const id = this.#transitions.length;
+    const transition = { id, next, sent, clientReplies, usage: [...node.usage], isTaken: false };
+    this.#transitions.push(transition);
+    return transition;
   }
 
   /** Separates a node's output into messages to other nodes and replies to clients. */
-  splitMessages(messages: readonly Message[]): Pick<NodeTransition, 'sent' | 'answers'> {
+  splitMessages(messages: readonly Message[]): Pick<NodeTransition, 'sent' | 'clientReplies'> {
     const sent = messages
       .filter(({ dest }) => dest.startsWith('n'))
       .map((message) => this.internEvent(Number(message.dest.slice(1)), message));
     return {
       sent: this.sent.intern(sent),
-      answers: messages.filter(({ dest }) => dest.startsWith('c') && dest !== 'c0'),
+      clientReplies: messages.filter(({ dest }) => dest.startsWith('c') && dest !== 'c0'),
     };
   }
 
@@ -363,38 +305,38 @@ export class TransitionFunction {
   }
 
   /** Returns a node's view and failure after a step from state `before`. */
-  #observe(simulated: ModelNode, before: number): Pick<LocalNodeState, 'seen' | 'failure'> {
-    const { id, snapshot } = simulated;
-    const seen = this.#internView(snapshot);
+  #observe(modelNode: ModelNode, before: number): Pick<LocalNodeState, 'viewId' | 'failure'> {
+    const { id, snapshot } = modelNode;
+    const viewId = this.#internView(snapshot);
     const previous = this.states[before];
     const violation =
       previous?.isRunning &&
       snapshot &&
-      this.#view?.transitionInvariant?.(this.views[previous.seen]!, this.views[seen]!);
-    const failure = simulated.failure ?? (violation ? `${id} ${violation}` : undefined);
-    return { seen, failure };
+      this.#view?.transitionInvariant?.(this.views[previous.viewId]!, this.views[viewId]!);
+    const failure = modelNode.failure ?? (violation ? `${id} ${violation}` : undefined);
+    return { viewId, failure };
   }
 
-  #internState(simulated: ModelNode, node: number, before: number, event: number): number {
-    const { seen, failure } = this.#observe(simulated, before);
-    const { id, snapshot, memory, now, untilDue, timers } = simulated;
-    const time = this.countsTime && [untilDue, !this.#view?.counts && now];
+  #internState(modelNode: ModelNode, node: number, before: number, event: number): number {
+    const { viewId, failure } = this.#observe(modelNode, before);
+    const { id, snapshot, memory, now, remainingTimes, timers } = modelNode;
+    const time = this.countsTime && [remainingTimes, !this.#view?.counts && now];
     const stateParts = [id, failure, memory, time];
-    const outline = this.#createOutline(simulated, stateParts);
+    const outline = this.#createOutline(modelNode, stateParts);
     const number = this.#stateIds.intern(JSON.stringify(outline));
     this.states[number] ??= {
       node,
       before,
       event,
       isRunning: snapshot !== undefined,
-      isGone: simulated.isGone,
+      isGone: modelNode.isGone,
       timers: timers.flatMap(({ after }, index) =>
         after.length === 0 ? this.internEvent(node, { verb: 'fire', place: index + 1 }) : [],
       ),
-      awaits: timers.length > 0 ? 'nothing' : simulated.awaits,
-      seen,
+      awaits: timers.length > 0 ? 'nothing' : modelNode.awaits,
+      viewId,
       outline,
-      shapes: this.symmetry?.computeFingerprints(stateParts, now),
+      fingerprints: this.symmetry?.computeFingerprints(stateParts, now),
       failure,
     };
     return number;
@@ -428,7 +370,7 @@ function getEventKind(event: NodeEvent): EventKind {
 }
 
 function compareOutlines(a: NodeStateOutline, b: NodeStateOutline): number {
-  let order = a.shape - b.shape;
+  let order = a.fingerprint - b.fingerprint;
   for (let index = 0; !order && index < a.numbers.length; index++) {
     order = a.numbers[index]!.number - b.numbers[index]!.number;
   }

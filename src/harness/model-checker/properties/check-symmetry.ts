@@ -1,12 +1,13 @@
 import type { NodeProgram } from '../../../node/api/define-node.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import type { TransitionFunction, TraceStep } from '../model/transition-function.ts';
+import type { TransitionFunction } from '../model/transition-function.ts';
+import type { TraceStep } from '../model/node-transition.ts';
 import type { StateSearch } from '../search/state-search.ts';
 import type { ModelNode } from '../model/model-node.ts';
 
 /** The search and the node factories that are needed to replay traces on fresh nodes. */
 export interface ReplayContext {
-  behaviour: TransitionFunction;
+  behavior: TransitionFunction;
   search: StateSearch;
   /**
    * Creates a fresh node. A node with its own `program` shares no module-level variables with other
@@ -26,42 +27,42 @@ export interface ReplayContext {
  */
 export function checkSymmetry(
   steps: readonly TraceStep[],
-  { behaviour, search, create }: ReplayContext,
+  { behavior, search, create }: ReplayContext,
   permutation: number,
 ): void {
-  const symmetry = behaviour.symmetry!;
+  const symmetry = behavior.symmetry!;
   const start = [...search.read(0).subarray(0, -3)];
   const getFingerprint = (state: number, permutationIndex: number) =>
-    behaviour.states[state]!.shapes![permutationIndex];
+    behavior.states[state]!.fingerprints![permutationIndex];
   const permuteNode = (node: number) => symmetry.permuteNode(node, permutation);
   const isSymmetric = (state: number, node: number) =>
     getFingerprint(state, permutation) === getFingerprint(start[permuteNode(node)]!, 0);
   if (!start.every(isSymmetric)) return; // The initial state is not symmetric under this permutation.
   const fingerprintMessages = (sent: number, permutationIndex: number) =>
-    [...behaviour.sent.getTuple(sent)]
+    [...behavior.sent.getTuple(sent)]
       .map((message) => {
-        const { src, dest, body } = behaviour.getMessage(message);
+        const { src, dest, body } = behavior.getMessage(message);
         return symmetry.computeFingerprints([src, dest, body])[permutationIndex];
       })
       .toSorted()
       .join();
   const nodes = new Map<number, { real: ModelNode; state: number; known: number }>();
-  for (const { way, event } of steps) {
-    if (way === 'lost') continue;
-    const node = behaviour.getTargetNode(event);
+  for (const { kind, event } of steps) {
+    if (kind === 'drop') continue;
+    const node = behavior.getTargetNode(event);
     const permutedNode = permuteNode(node);
     if (!nodes.has(node)) {
       const real = create(permutedNode);
-      for (const earlier of behaviour.getEventsLeadingTo(start[permutedNode]!)) {
-        real.handle(behaviour.getEvent(earlier));
+      for (const earlier of behavior.getEventsLeadingTo(start[permutedNode]!)) {
+        real.handle(behavior.getEvent(earlier));
       }
       nodes.set(node, { real, state: start[permutedNode]!, known: start[node]! });
     }
     const replica = nodes.get(node)!;
-    const permutedEvent = symmetry.permuteJson(behaviour.getEvent(event), permutation);
-    const expected = behaviour.getTransition(event, replica.known);
-    const eventId = behaviour.internEvent(permutedNode, permutedEvent);
-    const actual = behaviour.recordTransition(
+    const permutedEvent = symmetry.permuteJson(behavior.getEvent(event), permutation);
+    const expected = behavior.getTransition(event, replica.known);
+    const eventId = behavior.internEvent(permutedNode, permutedEvent);
+    const actual = behavior.recordTransition(
       replica.real,
       replica.real.handle(permutedEvent),
       replica.state,
@@ -70,8 +71,8 @@ export function checkSymmetry(
     const isSame =
       getFingerprint(expected.next, permutation) === getFingerprint(actual.next, 0) &&
       fingerprintMessages(expected.sent, permutation) === fingerprintMessages(actual.sent, 0) &&
-      JSON.stringify(symmetry.permuteJson(expected.answers, permutation)) ===
-        JSON.stringify(actual.answers);
+      JSON.stringify(symmetry.permuteJson(expected.clientReplies, permutation)) ===
+        JSON.stringify(actual.clientReplies);
     if (!isSame) {
       throw new UsageError(
         `The view defines \`symmetry\`, but the nodes are not symmetric: n${permutedNode} behaves differently than n${node} in the same role. ` +

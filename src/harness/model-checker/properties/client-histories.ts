@@ -4,7 +4,8 @@ import type { HistoryEvent } from '../../history/history.ts';
 import { checkClientHistory, summarizeFinding } from '../../player/ending.ts';
 import { Worker } from '../../runner/worker.ts';
 import type { Operation, Workload } from '../../workloads/workload.ts';
-import type { TransitionFunction, NodeTransition } from '../model/transition-function.ts';
+import type { TransitionFunction } from '../model/transition-function.ts';
+import type { NodeTransition } from '../model/node-transition.ts';
 import { PairCache, StringInterner } from '../search/interning.ts';
 import type { ClientModel } from '../search/state-search.ts';
 
@@ -54,12 +55,12 @@ export class ClientHistories implements ClientModel {
   readonly #violations: (string | null)[] = [];
 
   constructor(
-    behaviour: TransitionFunction,
+    behavior: TransitionFunction,
     workload: Workload,
     operations: readonly Operation[],
     finalReads: readonly Operation[] = [],
   ) {
-    this.#transitions = behaviour;
+    this.#transitions = behavior;
     this.#workload = workload;
     this.#firstFinalIndex = operations.length;
     this.operations = [...operations, ...finalReads];
@@ -70,36 +71,36 @@ export class ClientHistories implements ClientModel {
     return this.#histories.length;
   }
 
-  asks(history: number, node: number): readonly number[] {
+  getEnabledRequests(history: number, node: number): readonly number[] {
     const byNode = (this.#requestCache[history] ??= []);
     return (byNode[node] ??= this.#findEnabledRequests(this.#histories[history]!, node));
   }
 
-  after(history: number, event: number, reaction: NodeTransition): number {
+  getNextHistory(history: number, event: number, transition: NodeTransition): number {
     const kind = this.#transitions.getEventKind(event);
     if (kind === 'kill')
       return this.#markNodeKilled(history, this.#transitions.getTargetNode(event));
-    if (kind !== 'client request' && reaction.answers.length === 0) return history;
+    if (kind !== 'client request' && transition.clientReplies.length === 0) return history;
     return (
-      this.#nextHistory.get(history, reaction.number) ??
-      this.#nextHistory.add(history, reaction.number, this.#record(history, event, reaction))
+      this.#nextHistory.get(history, transition.id) ??
+      this.#nextHistory.add(history, transition.id, this.#record(history, event, transition))
     );
   }
 
   /** Returns the history after the request that `event` delivers, if any, and the node's replies. */
-  #record(history: number, event: number, { answers }: NodeTransition): number {
+  #record(history: number, event: number, { clientReplies }: NodeTransition): number {
     const transitions = this.#transitions;
     let after = history;
     if (transitions.getEventKind(event) === 'client request') {
       const client = parseClientIndex(transitions.getMessage(event).src);
       after = this.recordRequest(after, client, transitions.getTargetNode(event));
     }
-    for (const { dest, body } of answers)
+    for (const { dest, body } of clientReplies)
       after = this.recordReply(after, parseClientIndex(dest), body);
     return after;
   }
 
-  about(history: number): unknown {
+  describe(history: number): unknown {
     return this.#histories[history]!.map((status) =>
       status?.node === undefined ? status : { ...status, node: `n${status.node}` },
     );

@@ -2,7 +2,7 @@ import type { NodeView, View } from '../../../node/api/view.ts';
 import type { NodeFrame } from '../../player/frame.ts';
 import { clusterMilestones, type ClusterObservation } from '../../player/goals.ts';
 import { describeDeadlock } from '../../stepper/deadlock.ts';
-import type { LocalNodeState } from '../model/transition-function.ts';
+import type { LocalNodeState } from '../model/node-transition.ts';
 import type { FinalReadChecker } from './model-stepper.ts';
 import type { ClientHistories } from './client-histories.ts';
 import { TupleInterner } from '../search/interning.ts';
@@ -12,7 +12,7 @@ interface InvariantsOptions {
   model: ClusterModel & { clients: ClientHistories };
   view: View<never> | undefined;
   /** Set if the workload's history can only be checked after final reads. */
-  ends: FinalReadChecker | undefined;
+  finalReads: FinalReadChecker | undefined;
 }
 
 /**
@@ -51,16 +51,16 @@ export class Invariants {
    * state IDs, the network ID, and the history ID.
    */
   findViolation(cluster: Int32Array): string | undefined {
-    const { model, ends } = this.#options;
-    const { behaviour, clients } = model;
+    const { model, finalReads } = this.#options;
+    const { behavior, clients } = model;
     for (let node = 0; node < cluster.length - 2; node++) {
-      const { failure } = behaviour.states[cluster[node]!]!;
+      const { failure } = behavior.states[cluster[node]!]!;
       if (failure !== undefined) return failure;
     }
     const { problem = this.#findDeadlock(cluster) } = this.#evaluateViews(cluster);
     if (problem !== undefined) return problem;
-    if (!ends) return clients.findViolation(cluster.at(-1) as number);
-    return this.defersFinalReads ? undefined : ends.checkAfterRecovery(cluster);
+    if (!finalReads) return clients.findViolation(cluster.at(-1) as number);
+    return this.defersFinalReads ? undefined : finalReads.checkAfterRecovery(cluster);
   }
 
   /**
@@ -68,33 +68,33 @@ export class Invariants {
    * `settled` holds.
    */
   isSettled(cluster: Int32Array): boolean {
-    const { model, ends } = this.#options;
-    const { behaviour, clients } = model;
+    const { model, finalReads } = this.#options;
+    const { behavior, clients } = model;
     const isAwaited = (node: number) => {
-      const { isGone, seen } = behaviour.states[cluster[node]!]!;
-      return !isGone && behaviour.views[seen]!.waits !== false;
+      const { isGone, viewId } = behavior.states[cluster[node]!]!;
+      return !isGone && behavior.views[viewId]!.waits !== false;
     };
     return (
       !clients.getAwaitedNodes(cluster.at(-1) as number).some(isAwaited) &&
       this.#evaluateViews(cluster).isSettled &&
-      !(this.defersFinalReads && ends?.checkNow(cluster))
+      !(this.defersFinalReads && finalReads?.checkNow(cluster))
     );
   }
 
   #evaluateViews(cluster: Int32Array): ViewResult {
     const { model, view } = this.#options;
-    const { states, views } = model.behaviour;
+    const { states, views } = model.behavior;
     const viewNumbers: number[] = [];
     for (let node = 0; node < cluster.length - 2; node++) {
-      viewNumbers.push(states[cluster[node]!]!.seen);
+      viewNumbers.push(states[cluster[node]!]!.viewId);
     }
     const cached = this.#viewResults[this.#views.intern(viewNumbers)];
     if (cached) return cached;
     const nodes = cluster.subarray(0, -2);
-    const nodeViews = Array.from(nodes, (state) => views[states[state]!.seen]!);
+    const nodeViews = Array.from(nodes, (state) => views[states[state]!.viewId]!);
     this.#recordMilestones(nodeViews);
-    const running = nodeViews.flatMap((seen, node) =>
-      states[nodes[node]!]!.isRunning ? { ...seen, id: `n${node}` } : [],
+    const running = nodeViews.flatMap((nodeView, node) =>
+      states[nodes[node]!]!.isRunning ? { ...nodeView, id: `n${node}` } : [],
     );
     const result = {
       problem: view?.invariant?.(running),
@@ -110,35 +110,39 @@ export class Invariants {
    */
   #findDeadlock(cluster: Int32Array): string | undefined {
     const { model, view } = this.#options;
-    const { behaviour, networks, clients } = model;
+    const { behavior, networks, clients } = model;
     const history = cluster.at(-1) as number;
     const nodes: LocalNodeState[] = [];
     for (let node = 0; node < cluster.length - 2; node++) {
-      const state = behaviour.states[cluster[node]!]!;
+      const state = behavior.states[cluster[node]!]!;
       if (!state.isGone && (!state.isRunning || state.timers.length > 0)) return undefined;
       nodes.push(state);
     }
-    if (nodes.some(({ isGone }, node) => !isGone && clients.asks(history, node).length > 0))
+    if (
+      nodes.some(
+        ({ isGone }, node) => !isGone && clients.getEnabledRequests(history, node).length > 0,
+      )
+    )
       return undefined;
     const messages = networks.getMessages(cluster.at(-2) as number);
     const isIdle = (message: number) => {
-      const state = cluster[behaviour.getTargetNode(message)] as number;
-      const { next, answers, sent } = behaviour.getTransition(message, state);
-      const areRepliesInFlight = behaviour.sent
+      const state = cluster[behavior.getTargetNode(message)] as number;
+      const { next, clientReplies, sent } = behavior.getTransition(message, state);
+      const areRepliesInFlight = behavior.sent
         .getTuple(sent)
         .every((reply) => messages.includes(reply));
-      return next === state && answers.length === 0 && areRepliesInFlight;
+      return next === state && clientReplies.length === 0 && areRepliesInFlight;
     };
     if (messages.length > 0 && !(networks.repeats && messages.every(isIdle))) return undefined;
     const awaitedNodes = clients.getAwaitedNodes(history);
     return describeDeadlock(
-      nodes.flatMap(({ isGone, awaits, seen }, node) =>
+      nodes.flatMap(({ isGone, awaits, viewId }, node) =>
         isGone
           ? []
           : {
               id: `n${node}`,
               awaits,
-              view: behaviour.views[seen] as NodeView,
+              view: behavior.views[viewId] as NodeView,
               isAsked: awaitedNodes.includes(node),
             },
       ),

@@ -2,7 +2,7 @@ import { BaseStepper, type NodeStep } from '../../stepper/base-stepper.ts';
 import { type CompletableCluster, drainGenerator, runToCompletion } from '../../player/ending.ts';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import type { LocalNodeState } from '../model/transition-function.ts';
+import type { LocalNodeState } from '../model/node-transition.ts';
 import type { ClientHistories } from './client-histories.ts';
 import { TupleInterner } from '../search/interning.ts';
 import type { ClusterModel } from '../search/state-search.ts';
@@ -45,16 +45,16 @@ class ModelStepper extends BaseStepper<number> {
 
   /** Applies an event to its target node. */
   applyEvent(event: number): void {
-    const { behaviour, clients } = this.#model;
+    const { behavior, clients } = this.#model;
     const cluster = this.#cluster;
-    const node = behaviour.getTargetNode(event);
-    const reaction = behaviour.getTransition(event, cluster[node] as number);
+    const node = behavior.getTargetNode(event);
+    const transition = behavior.getTransition(event, cluster[node] as number);
     const history = this.nodeIds.length + 1;
-    cluster[node] = reaction.next;
-    this.failure ??= behaviour.states[reaction.next]!.failure;
-    cluster[history] = clients.after(cluster[history] as number, event, reaction);
-    this.waiting = behaviour.expireReusedIds(this.waiting, reaction.sent);
-    behaviour.sent.appendTo(this.waiting, reaction.sent);
+    cluster[node] = transition.next;
+    this.failure ??= behavior.states[transition.next]!.failure;
+    cluster[history] = clients.getNextHistory(cluster[history] as number, event, transition);
+    this.waiting = behavior.expireReusedIds(this.waiting, transition.sent);
+    behavior.sent.appendTo(this.waiting, transition.sent);
   }
 
   override get hasFailed(): boolean {
@@ -92,11 +92,11 @@ class ModelStepper extends BaseStepper<number> {
   }
 
   #getNodeState(node: number): LocalNodeState {
-    return this.#model.behaviour.states[this.#cluster[node] as number] as LocalNodeState;
+    return this.#model.behavior.states[this.#cluster[node] as number] as LocalNodeState;
   }
 
   protected getEndpoints(message: number): Message {
-    return this.#model.behaviour.getMessage(message);
+    return this.#model.behavior.getMessage(message);
   }
 
   protected ask(id: EndpointId): void {
@@ -108,7 +108,7 @@ class ModelStepper extends BaseStepper<number> {
   }
 
   protected applyNodeStep(id: EndpointId, choice: NodeStep): void {
-    this.applyEvent(this.#model.behaviour.internEvent(parseNodeIndex(id), choice));
+    this.applyEvent(this.#model.behavior.internEvent(parseNodeIndex(id), choice));
   }
 
   protected arrive(message: number): void {
@@ -135,7 +135,7 @@ export function createInitialClusterState(
   model: Model,
   nodeIds: readonly EndpointId[],
 ): Int32Array {
-  const unstartedStates = nodeIds.map((_, node) => model.behaviour.getUnstartedState(node));
+  const unstartedStates = nodeIds.map((_, node) => model.behavior.getUnstartedState(node));
   const stepper = new ModelStepper(model, Int32Array.from([...unstartedStates, 0, 0, 0]), nodeIds);
   stepper.recover();
   for (const choice of choices) stepper.choose(choice);
@@ -172,19 +172,19 @@ export function createFinalReadChecker(
   nodeIds: readonly EndpointId[],
   finalReadEvents: readonly number[],
 ): FinalReadChecker {
-  const { behaviour, networks, clients } = model;
+  const { behavior, networks, clients } = model;
   const states = new TupleInterner();
   const outcomeCache = new Map<unknown, string | undefined>();
   const internCluster = (cluster: Int32Array): number => {
-    if (!behaviour.hasAbstraction) return states.intern(cluster);
+    if (!behavior.hasAbstraction) return states.intern(cluster);
     const messages = networks.getMessages(cluster.at(-2) as number);
     const [nodes, history] = [cluster.subarray(0, -2), cluster.subarray(-1)];
-    return states.intern(behaviour.getEquivalenceKey(nodes, messages, history, networks));
+    return states.intern(behavior.getEquivalenceKey(nodes, messages, history, networks));
   };
   function* checkFinalOperations(cluster: Int32Array): Generator<void, string | undefined> {
     const stepper = new ModelStepper(model, cluster, nodeIds);
     for (const event of finalReadEvents) {
-      if (!stepper.isGone(nodeIds[behaviour.getTargetNode(event)]!)) stepper.applyEvent(event);
+      if (!stepper.isGone(nodeIds[behavior.getTargetNode(event)]!)) stepper.applyEvent(event);
       yield;
     }
     return stepper.failure ?? clients.findViolation(stepper.cluster.at(-1) as number);

@@ -26,9 +26,9 @@ interface NetworksOptions {
   /** The interned lists of messages that nodes send in one transition. */
   sent: TupleInterner;
   /** Returns the ID of a message's link. */
-  linkOf: (message: number) => number;
+  getLink: (message: number) => number;
   /** Returns an ID that is shared by equivalent messages. */
-  kindOf?: (message: number) => number;
+  getMessageClass?: (message: number) => number;
   /** See `TransitionFunction.expireReusedIds`. */
   expireReusedIds?: (waiting: number[], sent: number) => number[];
   /**
@@ -70,11 +70,11 @@ export class NetworkModel {
   };
 
   constructor(options: NetworksOptions) {
-    const { links, sent, linkOf: getLink, kindOf, isBounded, mergesMore = true } = options;
+    const { links, sent, getLink, getMessageClass, isBounded, mergesMore = true } = options;
     this.#links = links;
     this.#sent = sent;
     this.#getLink = getLink;
-    this.#getMessageClass = kindOf ?? ((message) => message);
+    this.#getMessageClass = getMessageClass ?? ((message) => message);
     this.#expireReusedIds = options.expireReusedIds;
     this.#isBounded = isBounded ?? (() => false);
     this.#mergesMore = mergesMore;

@@ -26,14 +26,14 @@ type Question = 'now' | 'again';
 
 /** Answers questions about all future states of a node, and remembers what it assumed. */
 class NodeFutures {
-  readonly #behaviour: TransitionFunction;
+  readonly #behavior: TransitionFunction;
   readonly #getSuccessors: (state: number) => Iterable<number>;
   /** The answer for each state and message, plus one. */
   #answers = { now: new PairCache(), again: new PairCache() };
   #assumptions: [Question, state: number, message: number, replies: number][] = [];
 
-  constructor(behaviour: TransitionFunction, getSuccessors: (state: number) => Iterable<number>) {
-    this.#behaviour = behaviour;
+  constructor(behavior: TransitionFunction, getSuccessors: (state: number) => Iterable<number>) {
+    this.#behavior = behavior;
     this.#getSuccessors = getSuccessors;
   }
 
@@ -78,13 +78,13 @@ class NodeFutures {
   }
 
   #getRepliesIn(question: Question, state: number, message: number): number {
-    const first = this.#behaviour.peekTransition(message, state);
+    const first = this.#behavior.peekTransition(message, state);
     if (!first) return HAS_EFFECT;
     if (question === 'now')
-      return first.next === state && first.answers.length === 0 ? first.sent : HAS_EFFECT;
+      return first.next === state && first.clientReplies.length === 0 ? first.sent : HAS_EFFECT;
     const replies = this.getReplies('now', first.next, message);
     if (replies === HAS_EFFECT) return HAS_EFFECT;
-    const { sent } = this.#behaviour;
+    const { sent } = this.#behavior;
     const repeatsFirstReply = (reply: number) => sent.getTuple(first.sent).includes(reply);
     return sent.getTuple(replies).every(repeatsFirstReply) ? replies : HAS_EFFECT;
   }
@@ -102,24 +102,20 @@ export class ObsoleteMessages {
    * then look like a permanent loss.
    */
   hasRemovedDroppableSpare = false;
-  readonly #behaviour: TransitionFunction;
+  readonly #behavior: TransitionFunction;
   readonly #networks: NetworkModel;
   readonly #keepsDroppableSpares: boolean;
   /** The futures without and with kills. */
   readonly #futures: readonly NodeFutures[];
 
   /** @param keepsDroppableSpares Whether to keep spare copies until no drop is possible. */
-  constructor(
-    behaviour: TransitionFunction,
-    networks: NetworkModel,
-    keepsDroppableSpares: boolean,
-  ) {
-    const taken = new TakenTransitions(behaviour);
-    this.#behaviour = behaviour;
+  constructor(behavior: TransitionFunction, networks: NetworkModel, keepsDroppableSpares: boolean) {
+    const taken = new TakenTransitions(behavior);
+    this.#behavior = behavior;
     this.#networks = networks;
     this.#keepsDroppableSpares = keepsDroppableSpares;
     this.#futures = [false, true].map(
-      (canKill) => new NodeFutures(behaviour, (state) => taken.getSuccessors(state, canKill)),
+      (canKill) => new NodeFutures(behavior, (state) => taken.getSuccessors(state, canKill)),
     );
   }
 
@@ -127,12 +123,12 @@ export class ObsoleteMessages {
   remove(network: number, cluster: Int32Array, canKill: boolean, canDrop: boolean): number {
     const futures = this.#futures[Number(canKill)]!;
     const ask = (question: Question, message: number) =>
-      futures.getReplies(question, cluster[this.#behaviour.getTargetNode(message)]!, message);
+      futures.getReplies(question, cluster[this.#behavior.getTargetNode(message)]!, message);
     // Replies must get no replies of their own, so an endless exchange is never removed.
     const areSilent = (replies: number, isCopy: (reply: number) => boolean) =>
       replies === 0 ||
       (replies !== HAS_EFFECT &&
-        this.#behaviour.sent
+        this.#behavior.sent
           .getTuple(replies)
           .every((reply) => ask(isCopy(reply) ? 'again' : 'now', reply) === 0));
     let rest = network;

@@ -1,11 +1,7 @@
 import { type Bounds, MAX_FAULT_BOUND } from '../bounds.ts';
 import type { NodeEvent } from '../model/model-node.ts';
-import type {
-  TransitionFunction,
-  NodeTransition,
-  LocalNodeState,
-  TraceStep,
-} from '../model/transition-function.ts';
+import type { TransitionFunction } from '../model/transition-function.ts';
+import type { NodeTransition, LocalNodeState, TraceStep } from '../model/node-transition.ts';
 import type { Random } from '../../cluster/time/random.ts';
 import type { SendCause, NetworkModel } from './network-model.ts';
 import { GrowableInt32Array, TupleInterner } from './interning.ts';
@@ -16,16 +12,16 @@ import { OUT_OF_BOUNDS, FaultFreeTransitions } from './fault-free-transitions.ts
 /** Models the clients: the requests that they can send and the history that they record. */
 export interface ClientModel {
   /** Returns the events for the requests that clients can send to a node next. */
-  asks(history: number, node: number): readonly number[];
+  getEnabledRequests(history: number, node: number): readonly number[];
   /** Returns the history after a node's transition. */
-  after(history: number, event: number, reaction: NodeTransition): number;
+  getNextHistory(history: number, event: number, transition: NodeTransition): number;
   /** Returns the contents of a history, with nodes identified by their ID strings. */
-  about?(history: number): unknown;
+  describe?(history: number): unknown;
 }
 
 /** The models that define a cluster's transitions: nodes, network, and clients. */
 export interface ClusterModel {
-  behaviour: TransitionFunction;
+  behavior: TransitionFunction;
   networks: NetworkModel;
   clients: ClientModel;
 }
@@ -41,7 +37,7 @@ type FaultBounds = Pick<
  */
 const COUNT_INCREMENTS = { drops: 1, doubles: 2 ** 7, kills: 2 ** 14, timers: 2 ** 21 } as const;
 
-const STEP_KINDS: readonly TraceStep['way'][] = ['happens', 'lost', 'doubled', 'fault'];
+const STEP_KINDS: readonly TraceStep['kind'][] = ['normal', 'drop', 'duplicate', 'fault'];
 
 /**
  * Breadth-first search of all reachable cluster states. State IDs are assigned in discovery order,
@@ -77,7 +73,7 @@ export class StateSearch {
   readonly #current: Int32Array;
   readonly #next: Int32Array;
   /** Called for each transition from `#current` to `#next`. */
-  #visit: (event: number, way: TraceStep['way']) => void;
+  #visit: (event: number, kind: TraceStep['kind']) => void;
   /** The ID of the next state to expand. */
   #cursor = 0;
   /** The first state of the next depth. */
@@ -101,7 +97,7 @@ export class StateSearch {
     this.#start = start;
     this.#nodeCount = start.length - 3;
     this.#nodeEvents = Array.from({ length: this.#nodeCount }, (_, node) => {
-      const internEvent = (event: NodeEvent) => model.behaviour.internEvent(node, event);
+      const internEvent = (event: NodeEvent) => model.behavior.internEvent(node, event);
       const restarts = [internEvent({ verb: 'restart' })];
       if (faultBounds.emptyDisks) restarts.push(internEvent({ verb: 'restart', isEmpty: true }));
       const kills = [internEvent({ verb: 'kill' })];
@@ -146,7 +142,7 @@ export class StateSearch {
     const path: TraceStep[] = [];
     for (let current = state; current > 0; current = this.#predecessors.get(current)) {
       const step = this.#steps.get(current);
-      path.unshift({ way: STEP_KINDS[step % 4]!, event: step >>> 2 });
+      path.unshift({ kind: STEP_KINDS[step % 4]!, event: step >>> 2 });
     }
     let cluster: Int32Array = Int32Array.from(this.read(state));
     for (let remaining = randomWalk?.steps ?? 0; remaining > 0; remaining--) {
@@ -161,7 +157,7 @@ export class StateSearch {
 
   #listSuccessors(cluster: Int32Array): (TraceStep & { next: Int32Array })[] {
     const steps: (TraceStep & { next: Int32Array })[] = [];
-    this.#visit = (event, way) => steps.push({ event, way, next: this.#next.slice() });
+    this.#visit = (event, kind) => steps.push({ event, kind, next: this.#next.slice() });
     this.#current.set(cluster);
     if (this.#stubborn) {
       const sent = cluster[this.#nodeCount] as number;
@@ -202,20 +198,20 @@ export class StateSearch {
 
   /** Calls `#visit` for each transition from the current state. */
   #visitSuccessors(): void {
-    const { behaviour, networks, clients } = this.#model;
+    const { behavior, networks, clients } = this.#model;
     this.#next.set(this.#current);
     const network = this.#current[this.#nodeCount] as number;
     const history = this.#current[this.#nodeCount + 1] as number;
     const faultCounts = this.#current[this.#nodeCount + 2] as number;
     const getNodeState = (node: number) =>
-      behaviour.states[this.#current[node] as number] as LocalNodeState;
+      behavior.states[this.#current[node] as number] as LocalNodeState;
     for (let node = 0; node < this.#nodeCount; node++) {
       const { isRunning, isGone, timers } = getNodeState(node);
       if (isGone) continue;
       const { restarts, kills, pass } = this.#nodeEvents[node]!;
       if (!isRunning) {
         const [restart, ...emptyDiskRestarts] = restarts as [number, ...number[]];
-        this.#applyEvent(restart, 'happens', network, faultCounts);
+        this.#applyEvent(restart, 'normal', network, faultCounts);
         for (const event of emptyDiskRestarts)
           this.#applyEvent(event, 'fault', network, faultCounts);
         continue;
@@ -223,11 +219,11 @@ export class StateSearch {
       const countsAfterTimer = this.#incrementCount(faultCounts, 'timers');
       if (countsAfterTimer === -1 && timers.length > 0)
         this.faultFreeTransitions.add(OUT_OF_BOUNDS);
-      for (const event of timers) this.#applyEvent(event, 'happens', network, countsAfterTimer);
+      for (const event of timers) this.#applyEvent(event, 'normal', network, countsAfterTimer);
       // Elapsed time matters only if nodes read the clock.
-      if (behaviour.countsTime) this.#applyEvent(pass, 'happens', network, countsAfterTimer);
-      for (const event of clients.asks(history, node)) {
-        this.#applyEvent(event, 'happens', network, faultCounts);
+      if (behavior.countsTime) this.#applyEvent(pass, 'normal', network, countsAfterTimer);
+      for (const event of clients.getEnabledRequests(history, node)) {
+        this.#applyEvent(event, 'normal', network, faultCounts);
       }
       const countsAfterKill = this.#incrementCount(faultCounts, 'kills');
       for (const event of kills) this.#applyEvent(event, 'fault', network, countsAfterKill);
@@ -238,14 +234,14 @@ export class StateSearch {
       const message = messages[position] as number;
       if (this.#stubborn && this.#changesNothing(message)) continue;
       const rest = networks.removeMessage(network, position);
-      const isIgnored = !this.#applyEvent(message, 'happens', rest, faultCounts);
+      const isIgnored = !this.#applyEvent(message, 'normal', rest, faultCounts);
       // Losing an ignored message is equivalent to delivering it.
       if (isIgnored) continue;
       // Stubborn links retransmit lost messages.
       if (!this.#stubborn) {
         this.#visitSuccessor(
           message,
-          'lost',
+          'drop',
           rest,
           history,
           this.#incrementCount(faultCounts, 'drops'),
@@ -254,7 +250,7 @@ export class StateSearch {
       const withDuplicate = networks.duplicateMessage(network, position);
       this.#applyEvent(
         message,
-        'doubled',
+        'duplicate',
         withDuplicate,
         this.#incrementCount(faultCounts, 'doubles'),
       );
@@ -266,10 +262,10 @@ export class StateSearch {
    * reply to a client.
    */
   #changesNothing(message: number): boolean {
-    const { behaviour } = this.#model;
-    const state = this.#current[behaviour.getTargetNode(message)] as number;
-    const { next, answers } = behaviour.getTransition(message, state);
-    return next === state && answers.length === 0 && behaviour.isFromNode(message);
+    const { behavior } = this.#model;
+    const state = this.#current[behavior.getTargetNode(message)] as number;
+    const { next, clientReplies } = behavior.getTransition(message, state);
+    return next === state && clientReplies.length === 0 && behavior.isFromNode(message);
   }
 
   /** Increments one of the packed fault counts. Returns -1 if that exceeds its bound. */
@@ -287,19 +283,24 @@ export class StateSearch {
    *
    * @returns whether the event had an effect on a node, a client, or the messages sent
    */
-  #applyEvent(event: number, way: TraceStep['way'], network: number, faultCounts: number): boolean {
+  #applyEvent(
+    event: number,
+    kind: TraceStep['kind'],
+    network: number,
+    faultCounts: number,
+  ): boolean {
     if (faultCounts === -1) return false;
-    const { behaviour, networks, clients } = this.#model;
-    const node = behaviour.getTargetNode(event);
+    const { behavior, networks, clients } = this.#model;
+    const node = behavior.getTargetNode(event);
     const before = this.#current[node] as number;
-    const reaction = behaviour.getTransition(event, before);
-    const { next: after, sent, answers } = reaction;
+    const transition = behavior.getTransition(event, before);
+    const { next: after, sent, clientReplies } = transition;
     const historyBefore = this.#current[this.#nodeCount + 1] as number;
-    const history = clients.after(historyBefore, event, reaction);
-    const isIdle = after === before && history === historyBefore && answers.length === 0;
+    const history = clients.getNextHistory(historyBefore, event, transition);
+    const isIdle = after === before && history === historyBefore && clientReplies.length === 0;
     const isIgnored = isIdle && sent === 0;
     if (isIgnored && network === this.#current[this.#nodeCount]) return false;
-    if (isIgnored && networks.repeats && behaviour.isFromNode(event)) return false;
+    if (isIgnored && networks.repeats && behavior.isFromNode(event)) return false;
     const nextNetwork =
       sent === 0
         ? network
@@ -309,7 +310,7 @@ export class StateSearch {
       return true;
     }
     this.#next[node] = after;
-    this.#visitSuccessor(event, way, nextNetwork, history, faultCounts);
+    this.#visitSuccessor(event, kind, nextNetwork, history, faultCounts);
     this.#next[node] = before;
     return !isIgnored;
   }
@@ -320,7 +321,7 @@ export class StateSearch {
    * @param isSame Whether the event left the node's state unchanged.
    */
   #classifyCause(event: number, isSame: boolean): SendCause {
-    const kind = this.#model.behaviour.getEventKind(event);
+    const kind = this.#model.behavior.getEventKind(event);
     if (kind === 'client request') return 'client';
     if (kind !== 'fire') return 'other';
     return isSame ? 'repeating timer' : 'timer';
@@ -328,7 +329,7 @@ export class StateSearch {
 
   #visitSuccessor(
     event: number,
-    way: TraceStep['way'],
+    kind: TraceStep['kind'],
     network: number,
     history: number,
     faultCounts: number,
@@ -338,11 +339,11 @@ export class StateSearch {
     next[this.#nodeCount] = network;
     next[this.#nodeCount + 1] = history;
     next[this.#nodeCount + 2] = faultCounts;
-    this.#visit(event, way);
+    this.#visit(event, kind);
   }
 
   /** Records the transition to `#next`, and enqueues that state if it is new. */
-  #record(event: number, way: TraceStep['way']): void {
+  #record(event: number, kind: TraceStep['kind']): void {
     const { count } = this;
     this.transitions++;
     if (this.#obsolete) {
@@ -356,16 +357,16 @@ export class StateSearch {
     const state = this.#hasReduction
       ? this.#internCanonical(this.#next)
       : this.#states.intern(this.#next);
-    if (way === 'happens') this.faultFreeTransitions.add(state);
+    if (kind === 'normal') this.faultFreeTransitions.add(state);
     if (state < count) return;
     if (this.#hasReduction) this.#states.intern(this.#next);
     this.#predecessors.set(state, this.#cursor);
-    this.#steps.set(state, 4 * event + STEP_KINDS.indexOf(way));
+    this.#steps.set(state, 4 * event + STEP_KINDS.indexOf(kind));
   }
 
   /** Whether the symmetry reduction or the state abstraction is enabled. */
   get #hasReduction(): boolean {
-    const { symmetry, hasAbstraction } = this.#model.behaviour;
+    const { symmetry, hasAbstraction } = this.#model.behavior;
     return symmetry !== undefined || hasAbstraction;
   }
 
@@ -374,21 +375,21 @@ export class StateSearch {
    * class.
    */
   #internCanonical(cluster: Int32Array): number {
-    const { behaviour, networks, clients } = this.#model;
-    const { symmetry } = behaviour;
+    const { behavior, networks, clients } = this.#model;
+    const { symmetry } = behavior;
     const messages = networks.getMessages(cluster.at(-3) as number);
     const [nodes, rest] = [cluster.subarray(0, -3), cluster.subarray(-2)];
     const tuple = symmetry
       ? symmetry.getCanonicalKey({
-          nodes: Array.from(nodes, (state) => behaviour.states[state]!.shapes!),
+          nodes: Array.from(nodes, (state) => behavior.states[state]!.fingerprints!),
           messages,
-          messageOf: (message) => behaviour.getMessage(message),
+          getMessage: (message) => behavior.getMessage(message),
           links: networks,
           history: rest[0]!,
-          about: clients.about && ((history) => clients.about!(history)),
-          spent: rest[1]!,
+          describeHistory: clients.describe && ((history) => clients.describe!(history)),
+          faultCounts: rest[1]!,
         })
-      : behaviour.getEquivalenceKey(nodes, messages, rest, networks);
+      : behavior.getEquivalenceKey(nodes, messages, rest, networks);
     const { count } = this.#canonicalKeys;
     const number = this.#canonicalKeys.intern(tuple);
     this.hasMergedStates ||=

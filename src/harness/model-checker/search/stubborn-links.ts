@@ -1,4 +1,5 @@
-import type { TransitionFunction, TraceStep } from '../model/transition-function.ts';
+import type { TransitionFunction } from '../model/transition-function.ts';
+import type { TraceStep } from '../model/node-transition.ts';
 import type { NetworkModel } from './network-model.ts';
 
 /**
@@ -11,8 +12,8 @@ export class StubbornLinks {
   readonly #transitions: TransitionFunction;
   readonly #networks: NetworkModel;
 
-  constructor(behaviour: TransitionFunction, networks: NetworkModel) {
-    this.#transitions = behaviour;
+  constructor(behavior: TransitionFunction, networks: NetworkModel) {
+    this.#transitions = behavior;
     this.#networks = networks;
   }
 
@@ -27,22 +28,22 @@ export class StubbornLinks {
 
   /** Completes a trace by inserting the deliveries whose automatic replies the trace uses. */
   completeTrace(steps: readonly TraceStep[], start: Int32Array): TraceStep[] {
-    const behaviour = this.#transitions;
+    const behavior = this.#transitions;
     const states = start.slice(0, -3);
     const waiting = [...this.#networks.getMessages(start.at(-3) as number)];
-    const deliveries: { event: number; answers?: number[] }[] = [];
-    for (const { event, way } of steps) {
+    const deliveries: { event: number; replies?: number[] }[] = [];
+    for (const { event, kind } of steps) {
       deliveries.push(...this.#appendReplies(waiting, states), { event });
       const position = waiting.indexOf(event);
-      if (position !== -1 && way !== 'doubled') waiting.splice(position, 1);
-      const node = behaviour.getTargetNode(event);
-      const { next, sent } = behaviour.getTransition(event, states[node] as number);
+      if (position !== -1 && kind !== 'duplicate') waiting.splice(position, 1);
+      const node = behavior.getTargetNode(event);
+      const { next, sent } = behavior.getTransition(event, states[node] as number);
       states[node] = next;
-      waiting.push(...behaviour.sent.getTuple(sent));
+      waiting.push(...behavior.sent.getTuple(sent));
     }
     const needed = new Set<number>();
-    const neededDeliveries = deliveries.toReversed().filter(({ event, answers: replies }) => {
-      if (replies?.filter((answer) => needed.delete(answer)).length === 0) return false;
+    const neededDeliveries = deliveries.toReversed().filter(({ event, replies }) => {
+      if (replies?.filter((reply) => needed.delete(reply)).length === 0) return false;
       return needed.add(event);
     });
     return this.#markDuplicates(
@@ -56,21 +57,21 @@ export class StubbornLinks {
    * earlier delivery as duplicated.
    */
   #markDuplicates(events: readonly number[], start: Int32Array): TraceStep[] {
-    const behaviour = this.#transitions;
+    const behavior = this.#transitions;
     const states = start.slice(0, -3);
     const waiting = [...this.#networks.getMessages(start.at(-3) as number)];
-    const steps = events.map((event): TraceStep => ({ event, way: 'happens' }));
+    const steps = events.map((event): TraceStep => ({ event, kind: 'normal' }));
     for (const [index, { event }] of steps.entries()) {
       const position = waiting.indexOf(event);
       if (position !== -1) waiting.splice(position, 1);
-      else if (behaviour.isFromNode(event)) {
+      else if (behavior.isFromNode(event)) {
         const earlier = steps.slice(0, index).findLast((step) => step.event === event);
-        if (earlier) earlier.way = 'doubled';
+        if (earlier) earlier.kind = 'duplicate';
       }
-      const node = behaviour.getTargetNode(event);
-      const { next, sent } = behaviour.getTransition(event, states[node] as number);
+      const node = behavior.getTargetNode(event);
+      const { next, sent } = behavior.getTransition(event, states[node] as number);
       states[node] = next;
-      waiting.push(...behaviour.sent.getTuple(sent));
+      waiting.push(...behavior.sent.getTuple(sent));
     }
     return steps;
   }
@@ -80,21 +81,22 @@ export class StubbornLinks {
    *
    * @returns the messages that triggered new replies, each with those replies
    */
-  #appendReplies(waiting: number[], states: Int32Array): { event: number; answers: number[] }[] {
-    const behaviour = this.#transitions;
-    const triggers: { event: number; answers: number[] }[] = [];
-    const inFlightClasses = new Set(waiting.map((message) => behaviour.getMessageClass(message)));
+  #appendReplies(waiting: number[], states: Int32Array): { event: number; replies: number[] }[] {
+    const behavior = this.#transitions;
+    const triggers: { event: number; replies: number[] }[] = [];
+    const inFlightClasses = new Set(waiting.map((message) => behavior.getMessageClass(message)));
     // The loop also visits appended replies, because they can trigger further replies.
     for (const event of waiting) {
-      const state = states[behaviour.getTargetNode(event)] as number;
-      const reaction = behaviour.getTransition(event, state);
-      if (reaction.sent === 0 || reaction.next !== state || reaction.answers.length > 0) continue;
-      const replies = behaviour.sent
-        .appendTo([], reaction.sent)
-        .filter((message) => !inFlightClasses.has(behaviour.getMessageClass(message)));
-      if (replies.length > 0) triggers.push({ event, answers: replies });
+      const state = states[behavior.getTargetNode(event)] as number;
+      const transition = behavior.getTransition(event, state);
+      if (transition.sent === 0 || transition.next !== state || transition.clientReplies.length > 0)
+        continue;
+      const replies = behavior.sent
+        .appendTo([], transition.sent)
+        .filter((message) => !inFlightClasses.has(behavior.getMessageClass(message)));
+      if (replies.length > 0) triggers.push({ event, replies });
       waiting.push(...replies);
-      for (const message of replies) inFlightClasses.add(behaviour.getMessageClass(message));
+      for (const message of replies) inFlightClasses.add(behavior.getMessageClass(message));
     }
     return triggers;
   }

@@ -10,35 +10,35 @@ import { PairCache } from './interning.ts';
  * IDs in its event permuted.
  */
 export class TakenTransitions {
-  readonly #behaviour: TransitionFunction;
+  readonly #behavior: TransitionFunction;
   /** The events that changed a state, by the state's ID or, under symmetry, by its fingerprint. */
   readonly #events = new Map<number, number[]>();
   /** The number of entries of `TransitionFunction.taken` that are in `#events`. */
   #indexedCount = 0;
   readonly #permutedEvents = new PairCache();
 
-  constructor(behaviour: TransitionFunction) {
-    this.#behaviour = behaviour;
+  constructor(behavior: TransitionFunction) {
+    this.#behavior = behavior;
   }
 
   /** Returns the states that a node can reach from `state` in one step. */
   getSuccessors(state: number, canKill: boolean): number[] {
-    const behaviour = this.#behaviour;
-    const { taken, states } = behaviour;
+    const behavior = this.#behavior;
+    const { taken, states } = behavior;
     for (; this.#indexedCount < taken.length; this.#indexedCount++) {
       const { from, event } = taken[this.#indexedCount]!;
-      getOrAdd(this.#events, states[from]!.shapes?.[0] ?? from, () => []).push(event);
+      getOrAdd(this.#events, states[from]!.fingerprints?.[0] ?? from, () => []).push(event);
     }
     return this.#getEvents(state)
-      .filter((event) => canKill || behaviour.getEventKind(event) !== 'kill')
-      .map((event) => behaviour.computeTransition(event, state).next);
+      .filter((event) => canKill || behavior.getEventKind(event) !== 'kill')
+      .map((event) => behavior.computeTransition(event, state).next);
   }
 
   #getEvents(state: number): number[] {
-    const { symmetry, states } = this.#behaviour;
+    const { symmetry, states } = this.#behavior;
     if (!symmetry) return this.#events.get(state) ?? [];
     const events = symmetry.allowed.flatMap((permutation) =>
-      (this.#events.get(states[state]!.shapes![permutation]!) ?? []).map((event) =>
+      (this.#events.get(states[state]!.fingerprints![permutation]!) ?? []).map((event) =>
         this.#undoPermutation(event, permutation),
       ),
     );
@@ -48,12 +48,12 @@ export class TakenTransitions {
   #undoPermutation(event: number, permutation: number): number {
     const known = this.#permutedEvents.get(event, permutation);
     if (known !== undefined) return known;
-    const behaviour = this.#behaviour;
-    const symmetry = behaviour.symmetry!;
+    const behavior = this.#behavior;
+    const symmetry = behavior.symmetry!;
     const inverse = symmetry.invert(permutation);
-    const permuted = behaviour.internEvent(
-      symmetry.permuteNode(behaviour.getTargetNode(event), inverse),
-      symmetry.permuteJson(behaviour.getEvent(event), inverse),
+    const permuted = behavior.internEvent(
+      symmetry.permuteNode(behavior.getTargetNode(event), inverse),
+      symmetry.permuteJson(behavior.getEvent(event), inverse),
     );
     return this.#permutedEvents.add(event, permutation, permuted);
   }

@@ -5,7 +5,7 @@ import type { Committer } from '../../storage/committer.ts';
  * A no-op `Committer` for nodes without storage. It discards writes and reports them as synced
  * asynchronously.
  */
-export class NoDisk implements Pick<Committer, 'full' | 'onceRoom' | 'onceIdle' | 'write'> {
+export class NoDisk implements Pick<Committer, 'full' | 'onceWritable' | 'onceIdle' | 'write'> {
   readonly full = false;
   readonly #defer: (callback: () => void) => void;
   readonly #onSynced: (upTo: number) => void;
@@ -33,7 +33,7 @@ export class NoDisk implements Pick<Committer, 'full' | 'onceRoom' | 'onceIdle' 
     });
   }
 
-  onceRoom(callback: () => void): void {
+  onceWritable(callback: () => void): void {
     callback();
   }
 

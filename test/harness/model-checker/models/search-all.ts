@@ -46,7 +46,7 @@ export function searchAll(
   const networks = new NetworkModel({
     links,
     sent: transitions.sent,
-    linkOf: (message) => transitions.getLinkId(message),
+    getLink: (message) => transitions.getLinkId(message),
   });
   const stubborn = links === 'stubborn' ? new stubbornLinks(transitions, networks) : undefined;
   const clients = createClients(transitions);
@@ -56,11 +56,15 @@ export function searchAll(
     const transition = transitions.getTransition(event, transitions.getUnstartedState(node));
     cluster[node] = transition.next;
     cluster[nodeCount] = networks.addMessages(cluster[nodeCount] as number, transition.sent);
-    cluster[nodeCount + 1] = clients.after(cluster[nodeCount + 1] as number, event, transition);
+    cluster[nodeCount + 1] = clients.getNextHistory(
+      cluster[nodeCount + 1] as number,
+      event,
+      transition,
+    );
   }
   const faultBounds = { drops: 0, doubles: 0, kills: 0, emptyDisks: false, stayDown: false };
   const search = new StateSearch(
-    { behaviour: transitions, networks, clients },
+    { behavior: transitions, networks, clients },
     cluster,
     faultBounds,
     stubborn,
@@ -84,7 +88,10 @@ export function searchTwoPhaseCommit(managers: number, view?: View<never>): Stat
           transitions.internEvent(node, { src: 'c0', dest: `n${node}`, body: { type, msg_id: 2 } }),
         ),
       );
-      return { asks: (_history, node) => requests[node] ?? [], after: (history) => history };
+      return {
+        getEnabledRequests: (_history, node) => requests[node] ?? [],
+        getNextHistory: (history) => history,
+      };
     },
   );
 }

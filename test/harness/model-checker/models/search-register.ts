@@ -27,8 +27,8 @@ export function searchRegister(
       const getOperationIndex = (node: number, type: string) =>
         2 * (node - servers) + (type === 'read' || type === 'value' ? 1 : 0);
       return {
-        asks: () => [],
-        after: (before, event, outcome) => {
+        getEnabledRequests: () => [],
+        getNextHistory: (before, event, outcome) => {
           let history = before;
           const received = transitions.getEvent(event);
           const node = transitions.getTargetNode(event);

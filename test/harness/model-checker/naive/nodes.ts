@@ -58,7 +58,7 @@ export class NaiveNodes {
   }
 
   #add(node: number, events: NodeEvent[], modelNode: ModelNode): string {
-    const time = this.#countsTime && [modelNode.now, modelNode.untilDue];
+    const time = this.#countsTime && [modelNode.now, modelNode.remainingTimes];
     const key = serializeState([modelNode.id, modelNode.memory, modelNode.failure, time]);
     const { timers, snapshot, failure, awaits } = modelNode;
     this.hasTimers ||= timers.length > 0;

@@ -1,0 +1,60 @@
+import type { Message } from '../../../node/wire/message.ts';
+import type { NodeStep } from '../../stepper/base-stepper.ts';
+import type { AwaitedSender } from '../../stepper/deadlock.ts';
+import type { NodeUsage } from './model-node.ts';
+import type { NodeStateOutline } from './state-equivalence.ts';
+import type { PermutedFingerprints } from './symmetry.ts';
+
+/** One step of a trace through the state space. */
+export interface TraceStep {
+  /** How the event occurs. A `fault` kills a node or restarts it with an empty disk. */
+  kind: 'normal' | 'drop' | 'duplicate' | 'fault';
+  event: number;
+}
+
+/** The kind of a node event: a step such as `kill` or `fire`, or the delivery of a message. */
+export type EventKind = NodeStep['verb'] | 'node message' | 'client request';
+
+/** The result of applying an event to a node state. */
+export interface NodeTransition {
+  /** The ID of this transition. */
+  id: number;
+  /** The ID of the node's next state. */
+  next: number;
+  /** The messages sent to other nodes, as the ID of a tuple in `TransitionFunction.sent`. */
+  sent: number;
+  /** The replies to clients. */
+  clientReplies: readonly Message[];
+  /** The features that the node used. */
+  usage: readonly NodeUsage[];
+  /** Whether `getTransition` has returned the transition. */
+  isTaken: boolean;
+}
+
+/** The local state of one node. */
+export interface LocalNodeState {
+  node: number;
+  /**
+   * The predecessor state and the event that first led here. Both are -1 for a node that has never
+   * started.
+   */
+  before: number;
+  event: number;
+  isRunning: boolean;
+  /** Whether the node was killed permanently. */
+  isGone: boolean;
+  /** IDs of the timer events that are enabled in this state. */
+  timers: readonly number[];
+  /** The kind of sender that the node is waiting for. Always `nothing` while a timer is set. */
+  awaits: AwaitedSender;
+  /** The node's view, as an index into `TransitionFunction.views`. */
+  viewId: number;
+  outline: NodeStateOutline;
+  /**
+   * The state's fingerprint under each permutation of the nodes. Set only if the view defines
+   * `symmetry`.
+   */
+  fingerprints: PermutedFingerprints | undefined;
+  /** Describes why the node stopped unexpectedly, or the transition invariant that it violated. */
+  failure: string | undefined;
+}
