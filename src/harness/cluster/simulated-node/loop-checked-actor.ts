@@ -1,9 +1,6 @@
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import {
-  IsolatedActor,
-  type InterpreterScope,
-  type Transition,
-} from '../../../node/interpreter/fast.ts';
+import { IsolatedActor, type InterpreterScope } from '../../../node/interpreter/fast.ts';
+import { watchMailbox, watchMicrosteps } from '../../../node/xstate/system-internals.ts';
 import { serializeState } from './serialize-state.ts';
 
 /** Maximum number of microsteps that a system's actors may take in response to one external event. */
@@ -19,20 +16,6 @@ const CHECKPOINT_INTERVAL = 5040;
 const RECORDED_MICROSTEPS = 1000;
 
 const MAX_NAMED_STATES = 12;
-
-/** The private parts of an XState actor that this module uses. */
-interface ActorInternals {
-  logic: Partial<AnyStateMachine>;
-  mailbox?: { flush(): void };
-  _snapshot?: unknown;
-}
-
-interface InspectionEvent {
-  actorRef?: ActorInternals;
-  snapshot?: { context: unknown };
-  event?: unknown;
-  _transitions?: readonly Transition[];
-}
 
 /**
  * An actor that fails with an error that names the states if it, or one of its descendants, never reaches a stable
@@ -79,32 +62,15 @@ function limitMicrosteps(system: InterpreterScope['system']): void {
     checkpoints.add(checkpoint);
   };
 
-  const onActorCreated = ({ logic, mailbox }: ActorInternals) => {
-    const { maxIterations = Infinity } = logic.options ?? {};
+  const onEnter = () => {
+    // The event is external if no actor is processing its mailbox.
+    if (depth++ === 0) count = 0;
+  };
+  watchMicrosteps(system, (actor) => {
+    const { maxIterations = Infinity } = (actor.logic as Partial<AnyStateMachine>).options ?? {};
     if (Number.isFinite(maxIterations)) limit = Math.max(limit, maxIterations);
-    if (!mailbox) return;
-    const { flush } = mailbox;
-    mailbox.flush = () => {
-      // The event is external if no actor is processing its mailbox.
-      if (depth++ === 0) count = 0;
-      try {
-        flush.call(mailbox);
-      } finally {
-        depth--;
-      }
-    };
-  };
-
-  // The fast interpreter calls `onMicrostep`. XState's interpreter reports microsteps as inspection events.
-  const { _sendInspectionEvent: inspect } = system;
-  system._sendInspectionEvent = (event: InspectionEvent) => {
-    // Don't read `event.type`: `isInspected` would conclude that an inspector is attached.
-    const { actorRef: actor, _transitions: transitions } = event;
-    if (transitions?.length) {
-      system.onMicrostep?.(transitions, actor, event.snapshot?.context, event.event);
-    } else if (actor && actor._snapshot === undefined) onActorCreated(actor);
-    inspect(event);
-  };
+    watchMailbox(actor, onEnter, () => depth--);
+  });
 }
 
 function createLoopError(states: ReadonlySet<AnyStateNode>, count: number): Error {
