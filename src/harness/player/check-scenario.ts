@@ -4,7 +4,8 @@ import {
   enableAsyncSandboxes,
   hasNodeMicrotasks,
 } from '../cluster/sandbox/async-sandbox.ts';
-import type { ScenarioTarget } from '../stepper/stepper.ts';
+import { MissingTargetError } from '../stepper/base-stepper.ts';
+import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
 import { awaitTurns, type Turns } from '../stepper/turns.ts';
 import { collectInvariantViolations, completeScenario, summarizeFinding } from './ending.ts';
 
@@ -21,12 +22,16 @@ export function runWithPromises<T>(turns: Turns<T>): Promise<T> {
  *
  * The result is an array, because released tests use it without `await`. If a node creates a
  * promise, the array only says so, and awaiting it replays the scenario with promises.
+ *
+ * @param skipMissing Whether to skip the steps whose message or timer doesn't exist.
  */
 export function checkScenario(
   subject: ScenarioTarget,
-  choices: readonly string[],
+  steps: readonly string[],
+  skipMissing = false,
 ): string[] & PromiseLike<string[]> {
   function* findViolations(): Turns<string[]> {
+    const choices = skipMissing ? yield* selectPossibleSteps(subject, steps) : steps;
     const violations = yield* collectInvariantViolations(subject, choices);
     const { findings } = yield* completeScenario(subject, choices);
     return [...violations, ...findings].map(summarizeFinding);
@@ -40,6 +45,18 @@ export function checkScenario(
   const result = [...(found ?? [MUST_AWAIT])];
   // oxlint-disable-next-line unicorn/no-thenable -- the result is meant to be awaited
   return Object.defineProperty(result, 'then', { value: then }) as never;
+}
+
+function* selectPossibleSteps(subject: ScenarioTarget, steps: readonly string[]): Turns<string[]> {
+  const stepper = new Stepper(subject);
+  for (const step of steps) {
+    try {
+      yield* stepper.run(step);
+    } catch (error) {
+      if (!(error instanceof MissingTargetError)) throw error;
+    }
+  }
+  return stepper.choices;
 }
 
 /** Runs turns synchronously. Returns `undefined` as soon as node code uses a promise. */

@@ -161,7 +161,8 @@ function createDefaultView(context: unknown, before: PreviousNodeState | undefin
     stringifyForDisplay(current[name]) !== stringifyForDisplay(previous[name]);
   const changedEarlier = before?.isRunning ? (before.changed ?? []) : [];
   const changed = Object.keys(current).filter(
-    (name) => changedEarlier.includes(name) || isNew(name),
+    // The runtime's random number generator isn't worth showing.
+    (name) => name !== 'random' && (changedEarlier.includes(name) || isNew(name)),
   );
   const list = changed.find((name) => Array.isArray(current[name]));
   const note = changed

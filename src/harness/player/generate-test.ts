@@ -28,6 +28,7 @@ export function generateScenarioTest(
     hasOptions && 'options',
     isCustomWorkload ? 'workload' : `workload: ${quote(workload)}`,
     'choices',
+    'skipMissing: true',
   ];
   const lines = [
     usesAssert && "import assert from 'node:assert/strict';",

@@ -19,6 +19,9 @@ type StepWithNode = Extract<ScenarioStep, { node?: EndpointId | undefined }>;
  */
 export const MAX_DELIVERIES = 10_000;
 
+/** A step refers to a message that isn't in flight, or to a timer that isn't set. */
+export class MissingTargetError extends UsageError {}
+
 export const createLoopError = () =>
   new UsageError(
     `Possible infinite loop: nodes are still sending messages after ${MAX_DELIVERIES} deliveries`,
@@ -198,7 +201,7 @@ export abstract class BaseStepper<M> {
     });
     const selected = place === undefined ? onLink : onLink.slice(place - 1, place);
     if (selected.length > 0) return selected;
-    throw new UsageError(
+    throw new MissingTargetError(
       `No ${place ? `message number ${place}` : 'message'} is in flight from ${src} to ${dest}`,
     );
   }

@@ -15,7 +15,13 @@ import { getAwaitedSender, describeDeadlock, describeUnsettled } from './deadloc
 import { parseStep } from './step.ts';
 import { StepperClients } from './stepper-clients.ts';
 import { drainGenerator, type Turns } from './turns.ts';
-import { BaseStepper, createLoopError, MAX_DELIVERIES, type NodeStep } from './base-stepper.ts';
+import {
+  BaseStepper,
+  createLoopError,
+  MAX_DELIVERIES,
+  MissingTargetError,
+  type NodeStep,
+} from './base-stepper.ts';
 import { formatMessageLabel } from './label.ts';
 import type { CreateNode, StepperNode } from './stepper-node.ts';
 import { parseOperationText } from './operation-text.ts';
@@ -272,9 +278,10 @@ export class Stepper extends BaseStepper<StepperMessage> {
   #fire(node: StepperNode, place?: number): void {
     const timer = place === undefined ? undefined : node.timers[place - 1];
     if (timer) return node.fire(timer);
-    if (place !== undefined) throw new UsageError(`Node ${node.id} has no timer number ${place}`);
+    if (place !== undefined)
+      throw new MissingTargetError(`Node ${node.id} has no timer number ${place}`);
     if (node.nextTimerMs === Infinity)
-      throw new UsageError(`Node ${node.id} has no known timer to fire`);
+      throw new MissingTargetError(`Node ${node.id} has no known timer to fire`);
     return node.advanceTime(node.nextTimerMs);
   }
 

@@ -23,7 +23,7 @@ describe('generateScenarioTest', () => {
       '@jest/globals',
     );
     expect(customTest).toContain("import workload from '../locks.ts';");
-    expect(customTest).toContain('play({ node, workload, choices })');
+    expect(customTest).toContain('play({ node, workload, choices, skipMissing: true })');
   });
 
   it('generates a test that fails for a node that never gossips', async () => {
