@@ -1,0 +1,114 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { View } from 'maelstate';
+import type { VerifiedCluster } from 'maelstate/testing';
+import { runs } from '../support/runs.ts';
+import { type Feature, view } from './features/feature.ts';
+import { features } from './features/index.ts';
+
+export const root = join(import.meta.dirname, '../..');
+
+/** A correct node, and how to test it. */
+export interface Row extends Pick<Feature, 'group' | 'options' | 'bounds'> {
+  name: string;
+  node: VerifiedCluster['node'];
+  view?: View<never>;
+  /** The name of a built-in workload, or the path of a custom one. */
+  workload: string;
+  nodeCount: number;
+  /** The duration and request rate of a test, if the defaults are too low. */
+  load?: { timeLimit: number; rate: number };
+  /** The module of an example node. */
+  file?: string;
+  createBuggyNode?: () => VerifiedCluster['node'];
+}
+
+const onRaft = { bounds: { links: 'stubborn', nodeCount: runs(1, 2) } } as const;
+
+/** What differs from the defaults. By default, an example's name is also that of its workload. */
+const exampleSettings: Record<string, Partial<Row>> = {
+  actors: { ...onRaft, workload: join(root, 'test/matrix/workloads/actor-store.ts') },
+  'delta-gossip': { workload: 'broadcast' },
+  disk: { workload: 'g-set', nodeCount: 1 },
+  flags: { workload: join(root, 'test/matrix/workloads/flags.ts') },
+  kafka: { ...onRaft, group: 'the `kafka` workload' },
+  later: { workload: 'echo' },
+  // The workload is valid only if a `cas` succeeds.
+  'lin-kv': { ...onRaft, load: { timeLimit: 3, rate: 100 } },
+  locks: { ...onRaft, workload: join(root, 'test/examples/job-locks/workload.ts') },
+  'named-action': { workload: 'echo' },
+  options: { workload: 'echo' },
+  promise: { workload: 'echo', group: features.promise?.group },
+  relay: { workload: 'echo' },
+  'shared-counter': { workload: 'g-counter', group: "Maelstrom's services" },
+  'simple-gossip': { workload: 'broadcast' },
+  'txn-list-append': onRaft,
+};
+
+async function loadExample(file: string): Promise<Row[]> {
+  const module = await import(file);
+  const name = basename(file, '.ts');
+  const { bounds, nodeCount = 2, ...settings } = exampleSettings[name] ?? {};
+  const row = {
+    name: `machines/${name}`,
+    group: 'other examples',
+    workload: name,
+    ...settings,
+  };
+  const loaded = { file, node: module.default, view: module.view, nodeCount };
+  return module.default ? [{ ...row, ...loaded, bounds: { nodeCount, timers: 1, ...bounds } }] : [];
+}
+
+const exampleFiles = readdirSync(join(root, 'machines'), { recursive: true, encoding: 'utf8' })
+  .filter((path) => path.endsWith('.ts') && !path.endsWith('.test.ts'))
+  .map((path) => join(root, 'machines', path));
+
+const examples: Row[] = [];
+// Jest can't link modules concurrently.
+for (const file of exampleFiles.toSorted()) examples.push(...(await loadExample(file)));
+
+/** Every node in `machines/`, followed by a node for each feature. */
+export const rows: Row[] = [
+  ...examples,
+  ...Object.entries(features).map(([name, { create, bounds, ...feature }]) => ({
+    ...feature,
+    name,
+    node: create(false),
+    createBuggyNode: () => create(true),
+    view,
+    workload: 'echo',
+    nodeCount: 2,
+    bounds: { nodeCount: 1, ...bounds },
+  })),
+];
+
+const [[, ...tools] = [], , ...tableRows] = readFileSync(
+  join(root, 'docs/reference/tool-support.md'),
+  'utf8',
+)
+  .split('\n')
+  .filter((line) => line.startsWith('|'))
+  .map((line) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  );
+
+/** The manual's table: the columns, and the cells of each entry. Semicolons separate a row's entries. */
+export const supportTable = {
+  tools,
+  cells: new Map(
+    tableRows.flatMap(([label = '', ...cells]) =>
+      label.split('; ').map((group) => [group, cells] as const),
+    ),
+  ),
+};
+
+/** Returns whether the manual says that a tool supports a node. */
+export function isSupported({ group }: Row, tool: string): boolean {
+  const cell = supportTable.cells.get(group)?.[tools.indexOf(tool)];
+  if (cell !== 'Yes' && cell !== 'No')
+    throw new Error(`The table has no cell for ${group}, ${tool}`);
+  return cell === 'Yes';
+}
