@@ -103,3 +103,14 @@ it('applies the rest of a tsconfig.json that extends a package that is not insta
     stderr: expect.stringContaining('tsconfig.json'),
   });
 });
+
+it('refuses to save a play page for a node that imports a module of Node.js', async () => {
+  write(
+    'reads.ts',
+    "import { statSync } from 'node:fs';\nstatSync('.');\nexport { default } from './echo.tsx';",
+  );
+  expect(await lab('play -w echo --bin reads.ts -o reads.html')).toMatchObject({
+    status: 254,
+    stderr: expect.stringContaining(`can't import "node:fs"`),
+  });
+});

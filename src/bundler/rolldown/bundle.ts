@@ -86,6 +86,7 @@ export async function bundle(
     ],
     onLog: (_, log) => {
       if (log.code === 'UNRESOLVED_IMPORT') problems.push(formatBundlerLog(log));
+      else if (log.code === 'MISSING_GLOBAL_NAME') problems.push(describeBrowserImport(log));
       else if (log.code !== 'CONFIGURATION_FIELD_CONFLICT')
         process.stderr.write(`${formatBundlerLog(log)}\n`);
     },
@@ -183,6 +184,12 @@ function toUsageError(file: string, error: Error): UsageError {
   return new UsageError(
     formatBuildFailure(file, errors.map(formatBundlerLog).map(addRemovedNameHint)),
   );
+}
+
+/** Only the player page has external imports without a global name: the modules of Node.js. */
+function describeBrowserImport(log: RolldownLog): string {
+  const [name = 'a module'] = /"[^"]+"/.exec(formatBundlerLog(log)) ?? [];
+  return `The player runs in a browser, so the node can't import ${name}. Use play() from maelstate/testing instead.`;
 }
 
 function formatBuildFailure(file: string, problems: string[]): string {
