@@ -51,16 +51,31 @@ describe('real processes', () => {
     if (status !== 0) throw new Error(stderr);
   });
 
-  it.concurrent.each(rows)('$name passes its workload', async (row) => {
+  async function runWorkload(row: Row): Promise<string> {
     const { name, workload, nodeCount, options, load } = row;
-    expect(isSupported(row, 'Processes')).toBe(true);
     const bin = isBuilt(row) ? getBuiltExample(row) : join(lab.folder, 'any');
-    const flags = toFlags({ workload, bin, nodeCount, timeLimit: 1, rate: 10, ...load });
+    const flags = toFlags({ workload, bin, nodeCount, timeLimit: 1, rate: 30, seed: 1, ...load });
     const command = [join(root, 'bin/maelstate'), 'test', ...flags, '--', ...toFlags(options)];
     const line = `MATRIX_ROW='${name}' '${command.join("' '")}'`;
     const { stdout, stderr } = await lab.runShell(line, `processes-${rows.indexOf(row)}`);
-    expect(stdout + stderr).toMatch(/^VALID/m);
+    return stdout + stderr;
+  }
+
+  it('are supported for every node, according to the manual', () => {
+    expect(rows.filter((row) => !isSupported(row, 'Processes'))).toEqual([]);
   });
+
+  // Raft needs enough CPU time to elect a leader, so these don't run concurrently.
+  it.each(rows.filter(isBuilt))('$name passes its workload', async (row) => {
+    expect(await runWorkload(row)).toMatch(/^VALID/m);
+  });
+
+  it.concurrent.each(rows.filter((row) => !isBuilt(row)))(
+    '$name passes its workload',
+    async (row) => {
+      expect(await runWorkload(row)).toMatch(/^VALID/m);
+    },
+  );
 });
 
 const checkedRows = [

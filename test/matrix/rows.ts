@@ -23,7 +23,11 @@ export interface Row extends Pick<Feature, 'group' | 'options' | 'bounds'> {
   createBuggyNode?: () => VerifiedCluster['node'];
 }
 
-const onRaft = { bounds: { links: 'stubborn', nodeCount: runs(1, 2) } } as const;
+// A test is valid only if each kind of operation succeeds, which takes an election and some luck.
+const onRaft = {
+  load: { timeLimit: 3, rate: 50 },
+  bounds: { links: 'stubborn', nodeCount: runs(1, 2) },
+} as const;
 
 /** What differs from the defaults. By default, an example's name is also that of its workload. */
 const exampleSettings: Record<string, Partial<Row>> = {
@@ -33,8 +37,7 @@ const exampleSettings: Record<string, Partial<Row>> = {
   flags: { workload: join(root, 'test/matrix/workloads/flags.ts') },
   kafka: { ...onRaft, group: 'the `kafka` workload' },
   later: { workload: 'echo' },
-  // The workload is valid only if a `cas` succeeds.
-  'lin-kv': { ...onRaft, load: { timeLimit: 3, rate: 100 } },
+  'lin-kv': { ...onRaft, bounds: { links: 'stubborn' } },
   locks: { ...onRaft, workload: join(root, 'test/examples/job-locks/workload.ts') },
   'named-action': { workload: 'echo' },
   options: { workload: 'echo' },
