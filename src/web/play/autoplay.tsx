@@ -28,7 +28,16 @@ const CAPTION_DOUBLING_LENGTH = 30;
  * step is rejected, the scenario ends, or there is no next step.
  */
 export function useAutoplay(player: Player): Autoplay {
-  const { frame, frames, branches, problem, hasNext, outlook, caption = '', isEnd } = player;
+  const {
+    frame,
+    frames,
+    branches,
+    problem,
+    hasNext,
+    predictedFailure,
+    caption = '',
+    isEnd,
+  } = player;
   /**
    * The frame and error at which autoplay started. An error that was already displayed doesn't stop
    * autoplay.
@@ -37,7 +46,8 @@ export function useAutoplay(player: Player): Autoplay {
   const [speed, setSpeed] = useState('medium');
   const [goal, setGoal] = useState('');
   const previousFrame = frames.at(-2) ?? frame;
-  const hasViolation = frame.problem !== previousFrame.problem || outlook?.since === branches.at;
+  const hasViolation =
+    frame.problem !== previousFrame.problem || predictedFailure?.since === branches.at;
   const isReached =
     goal === NEXT_CAPTION
       ? caption !== ''

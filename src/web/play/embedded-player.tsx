@@ -105,10 +105,10 @@ export function EmbeddedPlayer(config: PlayerConfig) {
  * Shows whether the workload's checker would report a violation if the run continued without
  * further faults.
  */
-function ChallengeResult({ player: { isOutlookReady, outlook } }: { player: Player }) {
-  if (!isOutlookReady) return null;
-  return outlook ? (
-    <b class="lost">You did it. {outlook.text}.</b>
+function ChallengeResult({ player: { isPredictionReady, predictedFailure } }: { player: Player }) {
+  if (!isPredictionReady) return null;
+  return predictedFailure ? (
+    <b class="lost">You did it. {predictedFailure.text}.</b>
   ) : (
     <b>No guarantee is violated.</b>
   );

@@ -55,7 +55,7 @@ export async function showPlayer({
   root.replaceChildren();
   const config = { file, options, workload, subject, playback, scenarios, start };
   render(
-    isEmbedded ? <EmbeddedPlayer {...config} /> : <PlayPage game={config} charts={charts} />,
+    isEmbedded ? <EmbeddedPlayer {...config} /> : <PlayPage config={config} charts={charts} />,
     root,
   );
 }
@@ -69,7 +69,7 @@ class RemotePlayback {
    * Called when the server pushes frames without a request, because the nodes made progress in real
    * time.
    */
-  onNews: (frames: readonly Frame[]) => void = () => {};
+  onUpdate: (frames: readonly Frame[]) => void = () => {};
   readonly #socket = new WebSocket(location.href.replace(/^http/, 'ws').replace(/#.*/, ''));
   readonly #opened = new Promise((resolve) => this.#socket.addEventListener('open', resolve));
   #frames: readonly Frame[] = [];
@@ -94,7 +94,7 @@ class RemotePlayback {
     if ('problem' in update) return this.#fail(update.problem);
     this.#frames = [...this.#frames.slice(0, update.from), ...update.frames];
     if (update.isAnswer) this.#resolvePending(this.#frames);
-    else this.onNews(this.#frames);
+    else this.onUpdate(this.#frames);
   }
 
   #fail(

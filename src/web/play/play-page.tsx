@@ -17,15 +17,15 @@ import { CopyButton } from '../shared/copy-button.tsx';
 
 /** Renders the full player, in which the user controls message delivery and faults step by step. */
 export function PlayPage({
-  game,
+  config,
   charts,
 }: {
-  game: PlayerConfig;
+  config: PlayerConfig;
   charts: ChartsByMachineId | undefined;
 }) {
-  const player = usePlayer(game);
+  const player = usePlayer(config);
   const { file, scenarios, scenario, request, isEnd, sentence } = player;
-  const { frame, branches, problem, hasNext, outlook } = player;
+  const { frame, branches, problem, hasNext, predictedFailure } = player;
   const [isLarge, setIsLarge] = useState(false);
   const [openNodeId, setOpenNodeId] = useState<string>();
   const toggleNode = (id: string) => setOpenNodeId(id === openNodeId ? undefined : id);
@@ -114,7 +114,7 @@ export function PlayPage({
           {isEnd && ' End of the scenario. You can continue with your own steps.'}
         </p>
         <p class="problem" role="alert">
-          {problem ?? frame.problem ?? outlook?.text}
+          {problem ?? frame.problem ?? predictedFailure?.text}
         </p>
         <div class="buttons controls" role="group" aria-label="Playback controls">
           <button type="button" disabled={at === 1} onClick={stepBack}>

@@ -9,7 +9,7 @@ export function StepList({ player }: { player: Player }) {
    * unavoidable.
    */
   const causesFailure = (index: number) =>
-    index + 1 === player.outlook?.since ||
+    index + 1 === player.predictedFailure?.since ||
     index === player.frames.findIndex(({ problem }) => problem !== undefined);
   const current = useRef<HTMLLIElement>(null);
   useEffect(() => {
