@@ -104,7 +104,7 @@ it('applies the rest of a tsconfig.json that extends a package that is not insta
   });
 });
 
-it('refuses to save a play page for a node that imports a module of Node.js', async () => {
+it('does not save a play page for a node that imports a module of Node.js', async () => {
   write(
     'reads.ts',
     "import { statSync } from 'node:fs';\nstatSync('.');\nexport { default } from './echo.tsx';",

@@ -32,7 +32,7 @@ export default defineNode({
   },
 });`;
 
-describe('lab build', () => {
+describe('maelstate build', () => {
   it('builds a single file that replaces a previous build and runs under any package type', () => {
     for (const _ of [1, 2]) {
       expect(build(echo)).toMatchObject({

@@ -79,14 +79,14 @@ describe('statechart diagram', () => {
   });
 
   it.each(names)('the committed SVG of %s matches the current machine', async (name) => {
-    // To update: npm run build && bin/lab diagram machines/NODE/NODE.ts --machine NAME > FILE
+    // To update: npm run build && npx maelstate diagram machines/NODE/NODE.ts --machine NAME > FILE
     expect(readFileSync(diagramPaths.get(name) as string, 'utf8')).toBe(
       await toSvg(readChartByName(name)),
     );
   });
 
   it('the committed roles.svg matches the current lin-kv machine without actions', async () => {
-    // To update: npm run build && bin/lab diagram machines/lin-kv/lin-kv.ts --brief > FILE
+    // To update: npm run build && npx maelstate diagram machines/lin-kv/lin-kv.ts --brief > FILE
     const roles = omitChartActions(readChartByName('lin-kv'));
     expect(readFileSync(diagramPaths.get('roles') as string, 'utf8')).toBe(await toSlide(roles));
   });

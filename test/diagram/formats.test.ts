@@ -127,7 +127,7 @@ describe('machine JSON export', () => {
     ).toBe(true);
   });
 
-  it('writes values that JSON lacks as strings or arrays, wherever they are', () => {
+  it('writes non-JSON values as strings or arrays, wherever they are', () => {
     const shared = [1];
     const context: Record<string, unknown> = {
       count: 1n,

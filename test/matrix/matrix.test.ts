@@ -52,10 +52,10 @@ function getRequest({ target, operation }: LoadedRow): Body {
 const listStates = (machine: AnyStateMachine) =>
   flattenChartStates(readChart(machine).root).map(({ path }) => path);
 
-/** Each tool passes for a node that it supports, and throws its refusal for any other. */
+/** Each tool passes for a node that it supports, and throws its reason for any other. */
 const tools: Record<string, (row: LoadedRow) => Promise<void> | void> = {
   async Simulator({ subject: { node, options, workload }, nodeCount, load }) {
-    const test = { node, options, workload, nodeCount, timeLimit: 2, rate: 5, ...load };
+    const test = { node, options, workload, nodeCount, timeLimit: 2, rate: load ? 20 : 5 };
     const { valid, summary, history } = await simulate(test);
     if (valid !== true) throw new Error(summary);
     expect(history.map(({ type }) => type)).toContain('ok');
@@ -108,8 +108,8 @@ const tools: Record<string, (row: LoadedRow) => Promise<void> | void> = {
   },
 };
 
-/** The reason that a refusal must give, by table entry. */
-const refusals: [group: RegExp, reason: RegExp][] = [
+/** The reason that a rejection must give, by table entry. */
+const rejections: [group: RegExp, reason: RegExp][] = [
   [/^File/, /never completes in simulated time|promise/],
   [/Promises/, /promise/],
   [/fromCallback/, /callback|observable|timer|setTimeout/],
@@ -128,8 +128,8 @@ describe.each(rows)('$name', (row) => {
     });
   }
   for (const tool of names.filter((name) => !isSupported(row, name))) {
-    it(`is refused by: ${tool}`, async () => {
-      const [, reason] = refusals.find(([group]) => group.test(row.group))!;
+    it(`is rejected by: ${tool}`, async () => {
+      const [, reason] = rejections.find(([group]) => group.test(row.group))!;
       await expect(tools[tool]!(await prepare(row))).rejects.toThrow(reason);
     });
   }

@@ -16,7 +16,7 @@ export interface Row extends Pick<Feature, 'group' | 'options' | 'bounds'> {
   /** The name of a built-in workload, or the path of a custom one. */
   workload: string;
   nodeCount: number;
-  /** The duration and request rate of a test, if the defaults are too low. */
+  /** The duration and request rate for real processes, if the defaults are too low. */
   load?: { timeLimit: number; rate: number };
   /** The module of an example node. */
   file?: string;
@@ -29,7 +29,7 @@ const onRaft = {
   bounds: { links: 'stubborn', nodeCount: runs(1, 2) },
 } as const;
 
-/** What differs from the defaults. By default, an example's name is also that of its workload. */
+/** Overrides by example. By default, an example and its workload have the same name. */
 const exampleSettings: Record<string, Partial<Row>> = {
   actors: { ...onRaft, workload: join(root, 'test/matrix/workloads/actor-store.ts') },
   'delta-gossip': { workload: 'broadcast' },
@@ -108,7 +108,7 @@ export const supportTable = {
   ),
 };
 
-/** Returns whether the manual says that a tool supports a node. */
+/** Returns whether a tool supports a node, according to the manual. */
 export function isSupported({ group }: Row, tool: string): boolean {
   const cell = supportTable.cells.get(group)?.[tools.indexOf(tool)];
   if (cell !== 'Yes' && cell !== 'No')

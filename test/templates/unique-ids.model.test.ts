@@ -6,13 +6,13 @@ import { fromTransition } from 'xstate';
 import { getShortestPaths } from 'xstate/graph';
 import definition from '../../machines/unique-ids/unique-ids.ts';
 
-// 1. List what can happen: a client asks one of two nodes for an ID.
+// 1. List what can happen: a client requests an ID from one of two nodes.
 const nodeIds = ['n0', 'n1'];
 const events = nodeIds.map((nodeId) => ({ type: 'generate', nodeId }));
 
-// 2. Write the model without the node's code. Its state lists the nodes that were asked.
+// 2. Write the model without the node's code. Its state lists the node of each request.
 const initial: string[] = [];
-const model = (asked: string[], { nodeId }: (typeof events)[number]) => [...asked, nodeId];
+const model = (targets: string[], { nodeId }: (typeof events)[number]) => [...targets, nodeId];
 
 // 3. Find the shortest path to every state, and append every event to every path.
 const paths = getShortestPaths(fromTransition(model, initial), {

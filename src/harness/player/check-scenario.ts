@@ -21,7 +21,7 @@ export function runWithPromises<T>(turns: Turns<T>): Promise<T> {
  * Replays a scenario, continues it without faults, and describes the violations.
  *
  * The result is an array, because released tests use it without `await`. If a node creates a
- * promise, the array only says so, and awaiting it replays the scenario with promises.
+ * promise, the array only reports that, and awaiting it replays the scenario with promises.
  *
  * @param skipMissing Whether to skip the steps whose message or timer doesn't exist.
  */

@@ -1,7 +1,7 @@
 /** The module that exports a test runner's `it`. */
 export type TestRunnerModule = '@jest/globals' | 'vitest' | 'node:test';
 
-/** What a generated test imports and passes to `play()`. */
+/** The imports of a generated test, and its arguments to `play()`. */
 export interface ScenarioTestSubject {
   /** The file name of the node's module. */
   file: string;

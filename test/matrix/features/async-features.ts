@@ -18,7 +18,7 @@ type Args = { context: { request: EventOf<typeof protocol, 'echo'> } };
 
 /** A node that replies only if the state `working` finishes before its timeout. */
 function replyAfter(group: string, working: object): Feature {
-  const answer = replyTo(
+  const sendReply = replyTo(
     ({ context }: Args) => context.request,
     ({ context }: Args) => ({ echo: context.request.body.echo }),
   );
@@ -28,7 +28,7 @@ function replyAfter(group: string, working: object): Feature {
     initial: 'working',
     states: {
       working: { ...working, on: { finish: 'done' }, after: { 4000: 'late' } },
-      done: { type: 'final', entry: answer },
+      done: { type: 'final', entry: sendReply },
       late: { type: 'final' },
     },
   } as never);

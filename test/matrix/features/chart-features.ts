@@ -85,7 +85,7 @@ export const chartFeatures: Record<string, Feature> = {
       onDone: isBuggy ? '#failed' : {},
     };
   }),
-  // While the node rests, only the history says whether it was asked.
+  // While the node rests, only the history records whether it received a request.
   history: chart(statechart, (isBuggy) => ({
     initial: 'working',
     states: {

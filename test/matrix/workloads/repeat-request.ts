@@ -1,7 +1,7 @@
 import type { Body } from 'maelstate';
 import { defineWorkload, oneRequest, replyOf, Type } from 'maelstate/workload';
 
-/** Creates a workload that sends one request again and again, and checks only the type of the reply. */
+/** Creates a workload that sends one request repeatedly, and checks only the type of the reply. */
 export function repeatRequest(body: Body) {
   const { type } = body;
   return defineWorkload({

@@ -349,7 +349,7 @@ describeInChromium('the player in Chromium', () => {
     await other.close();
   });
 
-  it('replays a failure that lab explore found', async () => {
+  it('replays a failure that explore found', async () => {
     const bin = join(machines, 'simple-gossip/simple-gossip.ts');
     const subject = ['-w', 'broadcast', '--bin', bin, '--node-count', '3', '--rate', '20'];
     const faults = ['--nemesis', 'kill', '--kill-nodes', '3', '--time-limit', '5'];

@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import linKv, { view } from '../../../machines/lin-kv/lin-kv.ts';
+import promiseNode from '../../../machines/how-to/promise.ts';
 import { defineProtocol, Json, reply, request } from 'maelstate';
-import { setup } from 'xstate';
+import { fromPromise, setup } from 'xstate';
 import { fast } from 'maelstate/fast';
 import { createRaftMachine } from '../../../src/replication/raft/machine.ts';
 import gossip from '../../support/nodes/flood.ts';
@@ -61,6 +62,16 @@ describe('convertFailureToScenario', () => {
       (toNodeDefinition(machine) as NodeDefinition).create({}),
     );
     expect(choices).toEqual(['start 2 grid', expect.stringMatching(/^ask n\d broadcast 3$/)]);
+  });
+
+  it('reproduces a wrong reply that a promise computed', async () => {
+    const actors = { compute: fromPromise<Json, Json>(async () => 'wrong') };
+    const node = toNodeDefinition(promiseNode.provide({ actors })) as NodeDefinition;
+    const options = completeOptions({ workload: 'echo', nodeCount: 1, timeLimit: 1, seed: 1 });
+    expect(await convertFailureToScenario(options, node.create({}))).toEqual([
+      'start 1 grid',
+      expect.stringMatching(/^ask n0 echo /),
+    ]);
   });
 
   it('returns undefined for a test that passes', async () => {
