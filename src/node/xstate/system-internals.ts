@@ -1,4 +1,4 @@
-import type { AnyActor, AnyActorRef, AnyEventObject } from 'xstate';
+import type { AnyActor } from 'xstate';
 import { getCurrentSnapshot } from './actor-internals.ts';
 import type { InterpreterScope, Transition } from './interpreter-internals.ts';
 
@@ -42,11 +42,4 @@ export function watchMailbox(actor: AnyActor, onEnter: () => void, onLeave: () =
       onLeave();
     }
   };
-}
-
-/** Returns the delayed events that are pending in an actor's system. */
-export function getScheduledEvents({
-  system,
-}: AnyActorRef): { source: AnyActorRef; target: AnyActorRef; event: AnyEventObject }[] {
-  return Object.values(system.getSnapshot()._scheduledEvents);
 }
