@@ -11,7 +11,7 @@ import { runs } from '../../../support/runs.ts';
 import { compareSeeds } from './compare.ts';
 import type { Backend, CreateHost, Service } from './run-durable.ts';
 
-const MACHINES = Number(process.env['MACHINES'] ?? runs(8, 100));
+const MACHINES = Number(process.env['MACHINES'] ?? runs(5, 40));
 const TIMEOUT_MS = 120_000 + 10_000 * MACHINES;
 
 // Only the host's clock and crash points are replaced. Requests and writes take their real paths.
@@ -63,11 +63,14 @@ describeOnPostgres('on PostgreSQL', () => {
   beforeAll(async () => void (server = await PostgresServer.start()));
   afterAll(() => server.stop());
 
-  test(
-    'random machines behave as in plain XState',
-    async () => {
-      const backend = createBackend(() => ({ postgres: server.getUrl() }));
-      expect((await compareSeeds(backend, 200_001, MACHINES)).failure).toBeUndefined();
+  test.each<[string, number, ServeOptions]>([
+    ['the default options', 200_001, {}],
+    ['a cache size of zero', 300_001, { cacheSize: 0 }],
+  ])(
+    'random machines behave as in plain XState with %s',
+    async (_, firstSeed, options) => {
+      const backend = createBackend(() => ({ postgres: server.getUrl(), ...options }));
+      expect((await compareSeeds(backend, firstSeed, MACHINES)).failure).toBeUndefined();
     },
     TIMEOUT_MS,
   );

@@ -140,7 +140,7 @@ export function buildLogic(spec: LogicSpec): AnyActorLogic {
         kind === 'listener'
           ? hub?.on('*', (event) => hear(describeEvent(event)))
           : hub?.subscribe({
-              next: (snapshot) => snapshot.context.count < 8 && hear(describeSnapshot(snapshot)),
+              next: (snapshot) => snapshot.context.count < 6 && hear(describeSnapshot(snapshot)),
               complete: () => hear('the end'),
               error: () => hear('an error'),
             });

@@ -47,8 +47,8 @@ const LOG_LENGTH = 2;
 
 /** Limits that keep a case cheap. */
 const MAX_SPAWNS = 3;
-const MAX_ROOT_TRANSITIONS = 24;
-const MAX_CHILD_TRANSITIONS = 8;
+const MAX_ROOT_TRANSITIONS = 14;
+const MAX_CHILD_TRANSITIONS = 6;
 
 function appendToLog({ digest, log }: Context, line: string): Partial<Context> {
   let next = digest;

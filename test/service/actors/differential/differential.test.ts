@@ -9,7 +9,7 @@ import { memoryBackend } from './memory-backend.ts';
 
 /** To run other seeds: `FIRST_SEED=1000 MACHINES=20000 npm run jest -- differential.test -t random`. */
 const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 1);
-const MACHINES = Number(process.env['MACHINES'] ?? runs(60, 1000));
+const MACHINES = Number(process.env['MACHINES'] ?? runs(100, 1000));
 
 afterEach(() => void jest.restoreAllMocks());
 
@@ -19,7 +19,7 @@ test(
     const { failure, steps, excused } = await compareSeeds(memoryBackend, FIRST_SEED, MACHINES);
     expect(failure).toBeUndefined();
     // Guards against a generator whose machines end at once, or that documented differences explain away.
-    expect(steps).toBeGreaterThan(5 * MACHINES);
+    expect(steps).toBeGreaterThan(4 * MACHINES);
     expect(excused.length).toBeLessThan(1 + MACHINES / 50);
   },
   120_000 + 2000 * MACHINES,

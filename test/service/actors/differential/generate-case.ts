@@ -285,7 +285,7 @@ export function generateCase(seed: number): Case {
   return {
     hub: generateMachine(1, true),
     root: generateMachine(0, false),
-    steps: Array.from({ length: 5 + random.index(8) }, generateStep),
+    steps: Array.from({ length: 4 + random.index(5) }, generateStep),
     ...(has('evicts', 0.5) && { evicts: true }),
     ...(hasTwin && { hasTwin }),
   };

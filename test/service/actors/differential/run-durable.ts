@@ -130,9 +130,10 @@ export async function runDurable(
     const details = await service.get(id);
     if (details.status === 'error') return { failure: details.error as string };
     const children = (details.children ?? []).filter(({ status }) => status === 'active');
-    const paths = new Set(['', ...children.map(({ context }: any) => context.path)]);
+    const machines = details.status === 'active' ? [details, ...children] : [];
+    const paths = new Set(machines.map(({ context }: any) => context.path));
     const hasRunningParent = (path: string): boolean =>
-      path === '' || (paths.has(path) && hasRunningParent(path.slice(0, path.lastIndexOf('/'))));
+      paths.has(path) && (path === '' || hasRunningParent(path.slice(0, path.lastIndexOf('/'))));
     return {
       root: describeMachineState(details),
       children: children
