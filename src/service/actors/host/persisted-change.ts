@@ -10,6 +10,7 @@ import {
   serializeActorState,
 } from '../system/persisted-actor.ts';
 import { CHILD_ID_KEY, DELAYED_KEY, type ActorHistoryEvent } from '../system/history-events.ts';
+import { keepsRestarts } from './crash-loops/restart-records.ts';
 import type { HostEnvironment, PersistedChange } from './host-environment.ts';
 import { getRedactedNames } from '../machine-module.ts';
 
@@ -40,8 +41,7 @@ export function buildPersistedChange(
     ...(system.lineage && { lineage: system.lineage }),
     ...system.serialize(chart !== undefined),
   };
-  // The records of restarts last only as long as the actor has work that a new owner would restart.
-  if (before?.restarts && (actor.dueAt ?? Infinity) <= timestamp) actor.restarts = before.restarts;
+  if (before?.restarts && keepsRestarts(before, actor, timestamp)) actor.restarts = before.restarts;
   const redactedNames = getRedactedNames(module);
   actor.text = maskRecordedErrors(actor.text, redactedNames);
   if (actor.status === 'error') actor.before = before?.before ?? before;

@@ -9,7 +9,10 @@ import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-h
 const KINDS = ['promise', 'callback', 'action', 'timer', 'result', 'final'] as const;
 type Ending = 'crash' | 'stall' | 'outage' | 'deployment';
 
-afterEach(() => void (thisProcess.wasTerminatedByWork = false));
+afterEach(() => {
+  thisProcess.wasTerminatedByWork = false;
+  thisProcess.trialQueues.clear();
+});
 
 /** Runs jobs in a simulated process, and replaces the process whenever a job ends it. */
 class Supervisor {
@@ -21,6 +24,8 @@ class Supervisor {
   readonly longestDelays = new Map<string, number>();
   ending: Ending = 'crash';
   endCount = 0;
+  /** Another machine in the same process. */
+  neighbor: Supervisor | undefined;
   #startedAt = 0;
   #endsAt = Infinity;
   #unblock = () => {};
@@ -51,12 +56,14 @@ class Supervisor {
       initial: 'idle',
       on: { ping: { actions: [] } },
       states: {
-        idle: { on: Object.fromEntries(KINDS.map((kind) => [kind, kind])) },
+        idle: { on: Object.fromEntries([...KINDS, 'attempt'].map((kind) => [kind, kind])) },
         promise: { invoke: { src: 'promise', input, onError: 'idle' } },
         callback: { invoke: { src: 'callback', input } },
         action: { entry: 'action' },
         timer: { after: { 10: { guard: guard as never, target: 'idle' } } },
         result: { invoke: { src: 'quick', onDone: { guard: guard as never, target: 'idle' } } },
+        attempt: { invoke: { src: 'promise', input }, after: { 500: 'pause' } },
+        pause: { after: { 1000: 'attempt' } },
         final: { type: 'final', entry: 'action' },
       },
     });
@@ -82,6 +89,13 @@ class Supervisor {
     if (ending === 'stall') fixture.stall(35_000);
     if (ending !== 'crash') fixture.host.stop();
     if (ending === 'crash' || ending === 'deployment') thisProcess.id = createProcessId();
+    thisProcess.trialQueues.clear();
+    await this.neighbor?.restart();
+    await this.restart();
+  }
+
+  async restart(): Promise<void> {
+    const { fixture } = this;
     fixture.stall(1000);
     this.started.clear();
     [this.#startedAt, this.#endsAt] = [fixture.now, Infinity];
@@ -95,7 +109,7 @@ class Supervisor {
   async run(ms: number, until = () => false): Promise<void> {
     for (let left = ms; left > 0 && !until(); left -= 100) {
       if (this.#endsAt <= this.fixture.now) await this.end();
-      else await this.fixture.pass(100);
+      else await Promise.all([this.fixture.pass(100), this.neighbor?.fixture.pass(100)]);
     }
   }
 
@@ -149,6 +163,25 @@ test.each([
   expect(supervisor.failed.toSorted()).toEqual(ids);
   await supervisor.run(70_000);
   expect(supervisor.started.size).toBe(6);
+});
+
+test('an actor fails if its machine times out and invokes the bad promise again', async () => {
+  const supervisor = new Supervisor();
+  await supervisor.add('bad', 'attempt', 0);
+  await supervisor.run(300_000, () => supervisor.failed.length > 0);
+  expect(supervisor.failed).toEqual(['bad']);
+});
+
+test('a bad promise does not fail an actor of another machine in the same process', async () => {
+  const [supervisor, neighbor] = [new Supervisor(), new Supervisor()];
+  supervisor.neighbor = neighbor;
+  await neighbor.add('healthy');
+  await supervisor.add('bad', 'promise', 200);
+  await supervisor.run(300_000, () => supervisor.failed.length > 0);
+  await supervisor.run(1000);
+  expect(supervisor.failed).toEqual(['bad']);
+  expect(neighbor.failed).toEqual([]);
+  expect(neighbor.started.has('healthy')).toBe(true);
 });
 
 test('one bad promise among 300 delays only a few healthy promises by more than 5 seconds', async () => {

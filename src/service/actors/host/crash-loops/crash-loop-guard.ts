@@ -6,8 +6,6 @@ import { logRateLimited } from '../rate-limited-log.ts';
 import {
   buildFailedActor,
   countStrikes,
-  divideSuspects,
-  FIRST_TRIAL_MS,
   getImmediateRole,
   getTrialMs,
   markAsPassed,
@@ -18,6 +16,7 @@ import {
 } from './restart-records.ts';
 import { StallDetector } from './stall-detector.ts';
 import { createProcessId, thisProcess } from './this-process.ts';
+import { TrialQueue } from './trial-queue.ts';
 
 const RETRY_MS = 1000;
 
@@ -54,18 +53,11 @@ export class CrashLoopGuard {
   readonly #queue: ActorQueue;
   readonly #stalls: StallDetector;
   readonly #startedAt: number;
-  /** The suspects that wait for their trial, and their earlier restarts. */
-  readonly #held = new Map<string, Restarts>();
+  readonly #trials: TrialQueue;
   /** The suspects whose next turn begins their trial. */
   readonly #released = new Map<string, Role>();
   /** The timer of each actor that has a record of this host. */
   readonly #watched = new Map<string, unknown>();
-  /** The actors whose trial is in progress. */
-  readonly #onTrial = new Set<string>();
-  /** The next trial's timer, during the delay before it. */
-  #delay: unknown;
-  /** The groups that remain from the last division of the held suspects. */
-  #groups: string[][] = [];
   #hasStopped = false;
 
   constructor(environment: HostEnvironment, queue: ActorQueue) {
@@ -73,12 +65,16 @@ export class CrashLoopGuard {
     this.#queue = queue;
     this.#stalls = new StallDetector(environment, () => this.#watched.size > 0);
     this.#startedAt = environment.now();
+    this.#trials = new TrialQueue(environment.clock, (group) => {
+      for (const id of group) this.#released.set(id, group.length);
+      for (const id of group) queue.wake(id);
+    });
   }
 
   /** Returns whether `admit` must be called before this actor is loaded. */
   isInterrupted(id: string): boolean {
     const actor = this.#environment.state().actors.get(id);
-    if (actor?.dueAt === undefined) return false;
+    if (typeof actor?.dueAt !== 'number') return false;
     const { dueAt, changedAt = 0, waits } = actor;
     const isFromEarlierOwner = dueAt <= this.#startedAt && changedAt < this.#startedAt;
     return isFromEarlierOwner && waits === undefined && !this.#watched.has(id);
@@ -87,25 +83,24 @@ export class CrashLoopGuard {
   /** Records that an actor's work restarts, or fails the actor. Returns `false` if it must wait. */
   async admit(id: string): Promise<boolean> {
     const actor = this.#environment.state().actors.get(id) as PersistedActor;
-    if (this.#held.has(id)) return false;
+    if (this.#trials.held.has(id)) return false;
     if (this.#hasStopped) return true;
     // This process is still alive, so it only lost ownership, for example in a database outage.
     const restarts = (actor.restarts ?? []).filter(([process]) => process !== thisProcess.id);
     if (countStrikes(restarts) >= MAX_STRIKES) return this.#fail(id, actor);
     const role = this.#released.get(id) ?? getImmediateRole(restarts);
     if (role === undefined) {
-      this.#held.set(id, restarts);
       const text = 'Restart delayed because the process keeps ending while this actor is running';
       logRateLimited(this.#environment, id, text, 'warning');
-      this.#scheduleTrial();
+      this.#trials.hold(id, restarts);
       return false;
     }
     const record: Restart = [thisProcess.id, role];
-    if (role !== 'watched') this.#onTrial.add(id);
+    if (role !== 'watched') this.#trials.begin(id);
     try {
       await this.#write(id, actor, [...restarts, record]);
     } catch (error) {
-      if (!this.#released.has(id)) this.#endTrial(id);
+      if (!this.#released.has(id)) this.#trials.end(id);
       throw error;
     }
     this.#released.delete(id);
@@ -121,15 +116,16 @@ export class CrashLoopGuard {
     this.#environment.clock.clearTimeout(this.#watched.get(id));
     this.#watched.delete(id);
     this.#released.delete(id);
-    this.#endTrial(id);
+    this.#trials.end(id);
   }
 
   /** Removes this host's records before a graceful shutdown. */
   async drain(): Promise<void> {
     this.#hasStopped = true;
+    this.#trials.stop();
     if (thisProcess.wasTerminatedByWork) return;
     // An actor that is being admitted is not watched yet, but it can be on trial.
-    const ids = new Set([...this.#watched.keys(), ...this.#onTrial]);
+    const ids = new Set([...this.#watched.keys(), ...this.#trials.onTrial]);
     const updates = Promise.allSettled([...ids].map((id) => this.#update(id, forget)));
     const { clock } = this.#environment;
     await new Promise<void>((resolve) => {
@@ -142,7 +138,8 @@ export class CrashLoopGuard {
     const { clock } = this.#environment;
     this.#hasStopped = true;
     if (this.#stalls.stop()) thisProcess.id = createProcessId();
-    for (const timer of [this.#delay, ...this.#watched.values()]) clock.clearTimeout(timer);
+    this.#trials.stop();
+    for (const timer of this.#watched.values()) clock.clearTimeout(timer);
     this.#watched.clear();
   }
 
@@ -157,7 +154,7 @@ export class CrashLoopGuard {
         return;
       }
       if (this.#watched.has(id) && !this.#hasStopped) this.#watch(id, WATCH_MS, forget);
-      this.#endTrial(id);
+      this.#trials.end(id);
     };
     this.#watched.set(id, this.#environment.clock.setTimeout(onTimer, delayMs));
     this.#stalls.start();
@@ -196,42 +193,5 @@ export class CrashLoopGuard {
       'error',
     );
     return true;
-  }
-
-  #endTrial(id: string): void {
-    if (this.#onTrial.delete(id)) this.#scheduleTrial();
-  }
-
-  #scheduleTrial(): void {
-    const isBusy = this.#hasStopped || this.#delay !== undefined || this.#onTrial.size > 0;
-    if (isBusy || this.#held.size === 0) return;
-    const group = this.#groups.shift();
-    if (group) return this.#beginTrial(group);
-    // The other suspects of this takeover are found in the meantime.
-    this.#after(FIRST_TRIAL_MS, () => {
-      this.#groups = divideSuspects(this.#held);
-      this.#scheduleTrial();
-    });
-  }
-
-  #beginTrial(group: string[]): void {
-    const restarts = this.#held.get(group[0] as string) ?? [];
-    this.#after((2 ** countStrikes(restarts) - 1) * getTrialMs(restarts), () => {
-      // An actor that was found late began its trial during the delay.
-      if (this.#onTrial.size > 0) return void this.#groups.unshift(group);
-      for (const id of group) {
-        this.#held.delete(id);
-        this.#released.set(id, group.length);
-        this.#onTrial.add(id);
-      }
-      for (const id of group) this.#queue.wake(id);
-    });
-  }
-
-  #after(delayMs: number, run: () => void): void {
-    this.#delay = this.#environment.clock.setTimeout(() => {
-      this.#delay = undefined;
-      if (!this.#hasStopped) run();
-    }, delayMs);
   }
 }

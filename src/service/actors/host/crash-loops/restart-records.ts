@@ -46,6 +46,14 @@ export function markAsPassed(restarts: Restarts): Restarts | undefined {
   return getTrialMs(restarts) < WATCH_MS ? [...earlier, [process, 'passed']] : undefined;
 }
 
+/**
+ * Returns whether a step leaves work that a new owner would restart. After a promise, a short timer
+ * counts too, because a machine may time out and then invoke the promise again.
+ */
+export function keepsRestarts(before: PersistedActor, next: PersistedActor, now: number): boolean {
+  return (next.dueAt ?? Infinity) <= (before.dueAt === 0 ? now + WATCH_MS : now);
+}
+
 /** Divides suspects into groups for their next trial, the least suspicious first. */
 export function divideSuspects(suspects: ReadonlyMap<string, Restarts>): string[][] {
   const byLastSize = new Map<number, string[]>();

@@ -6,4 +6,6 @@ export const thisProcess = {
   id: createProcessId(),
   /** Whether an actor's work told the process to exit, so that its shutdown is not a deployment. */
   wasTerminatedByWork: false,
+  /** The queues of the hosts that have suspects. */
+  trialQueues: new Set<{ onTrial: ReadonlySet<string>; advance(): void }>(),
 };
