@@ -112,7 +112,7 @@ export class TurnRunner {
   async wake(turn: Turn): Promise<boolean> {
     const { id } = turn;
     try {
-      // The guard wakes the actor again when its trial begins.
+      // The guard wakes the actor again when its trial starts.
       if (this.#guard.isInterrupted(id) && !(await this.#guard.admit(id))) return true;
       if (this.#exists(id)) await this.#catchUp(id, this.#systems.load(id));
     } catch (error) {

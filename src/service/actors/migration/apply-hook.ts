@@ -51,7 +51,7 @@ export function applyHook(
     return result;
   }
 
-  // In a rollback, the hook may be the one that this version used to convert its predecessor's actors.
+  // In a rollback, the hook may be meant only for the actors of this version's predecessor.
   const describe = ({ context: next, ...fields }: HookResult = {}) =>
     JSON.stringify([fields, next == null ? null : digestContext(machine, next)]);
   const isMeantForVersion = () => {

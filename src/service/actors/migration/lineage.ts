@@ -9,7 +9,7 @@ import { isPlainObject } from '../values/properties.ts';
 
 /*
  * A `migrate` hook sees only the version that last ran an actor. After a rollback, that version
- * says nothing about the format of the context, so each actor also records which hooks changed it.
+ * doesn't determine the format of the context, so each actor also records which hooks changed it.
  */
 
 /** An actor remembers this many machine versions. */

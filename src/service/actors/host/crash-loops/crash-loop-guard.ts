@@ -27,7 +27,7 @@ type Change = (restarts: Restarts) => Restarts | undefined;
 
 const forget: Change = () => undefined;
 
-/** What the guard needs from the host's queue of turns. */
+/** The guard's access to the host's queue of turns. */
 export interface ActorQueue {
   /** Runs a function in a turn of the actor. */
   run(id: string, operation: () => Promise<void>): Promise<void>;
@@ -44,7 +44,7 @@ export interface ActorQueue {
  *
  * A crash interrupts all running work, so it proves nothing about one actor. Suspects restart in
  * groups, one trial at a time, and each crash divides the group that was on trial. An actor that
- * passes its trial keeps running, and restarts at once after the next crash. Only a crash during
+ * passes its trial keeps running, and restarts immediately after the next crash. Only a crash during
  * the trial of a single actor is a strike against it. The delay before that trial doubles with
  * each strike, so crashes that have another cause fall into the delay instead.
  */
@@ -54,7 +54,7 @@ export class CrashLoopGuard {
   readonly #stalls: StallDetector;
   readonly #startedAt: number;
   readonly #trials: TrialQueue;
-  /** The suspects whose next turn begins their trial. */
+  /** The suspects whose next turn starts their trial. */
   readonly #released = new Map<string, Role>();
   /** The timer of each actor that has a record of this host. */
   readonly #watched = new Map<string, unknown>();
@@ -174,7 +174,7 @@ export class CrashLoopGuard {
     await this.#keep(id, actor);
   }
 
-  /** If the database refuses the actor's row for good, the actor's next step reports that. */
+  /** If the database permanently rejects the actor's row, the actor's next step reports that. */
   async #keep(id: string, actor: PersistedActor): Promise<void> {
     try {
       await this.#environment.keep({ id, actor });

@@ -32,7 +32,7 @@ export const countStrikes = (restarts: Restarts): number => count(restarts, 1);
 export const getTrialMs = (restarts: Restarts): number =>
   Math.min(FIRST_TRIAL_MS * 2 ** count(restarts, 'passed'), WATCH_MS);
 
-/** Returns the role in which work restarts at once, or `undefined` if the actor is a suspect. */
+/** Returns the role in which work restarts immediately, or `undefined` if the actor is a suspect. */
 export function getImmediateRole(restarts: Restarts): Role | undefined {
   if (restarts.length < FREE_RESTARTS) return 'watched';
   // A longer trial shows whether the last one was too short.
