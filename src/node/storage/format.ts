@@ -16,12 +16,16 @@ import { UsageError } from '../wire/usage-error.ts';
  * the node type, followed by one frame per batch.
  */
 export const STORAGE_FORMAT = 2;
+
+/** Marks a backup whose only frame is too long for a string. No log may use this number. */
+export const LARGE_BACKUP_FORMAT = 3;
+
 const HEADER = /^maelstate-log (\d+)(?: (\S+))?\n/;
 const MAX_HEADER_BYTES = 4096;
 
 /** Encodes the log header for a node type, such as `g-set`. */
-export function encodeLogHeader(kind: string): Buffer {
-  return Buffer.from(`maelstate-log ${STORAGE_FORMAT} ${encodeURIComponent(kind)}\n`);
+export function encodeLogHeader(kind: string, format = STORAGE_FORMAT): Buffer {
+  return Buffer.from(`maelstate-log ${format} ${encodeURIComponent(kind)}\n`);
 }
 
 /** Encodes a batch as one frame. */
@@ -141,13 +145,19 @@ function applyBatch(
   if (mayLackRecords) contents.mayLackRecords = true;
 }
 
-function readHeader(bytes: ByteSource, path: string, kind?: string) {
+/** @throws UsageError if the file isn't a log, has a newer format, or belongs to another node type. */
+export function readHeader(
+  bytes: ByteSource,
+  path: string,
+  kind?: string,
+  newest = STORAGE_FORMAT,
+) {
   const head = bytes.read(0, MAX_HEADER_BYTES).toString('latin1');
   const [line = '', number, writer] = HEADER.exec(head) ?? [];
   const format = Number(number);
-  if (format > STORAGE_FORMAT) {
+  if (format > newest) {
     throw new UsageError(
-      `${path} has storage format ${format}, but this version supports formats up to ${STORAGE_FORMAT}. ` +
+      `${path} has storage format ${format}, but this version supports formats up to ${newest}. ` +
         'Upgrade this node to the version that wrote the file, or a later one.',
     );
   }

@@ -12,7 +12,7 @@ import { UsageError } from '../wire/usage-error.ts';
 const FRAME_MARKER = 0xff;
 const LENGTH_OFFSET = 1;
 const CHECKSUM_OFFSET = 5;
-const PAYLOAD_OFFSET = 9;
+export const PAYLOAD_OFFSET = 9;
 
 /** A random-access source of bytes. */
 export interface ByteSource {
@@ -55,6 +55,21 @@ export async function encodeFrameHeader(payload: readonly Buffer[]): Promise<Buf
   }
   header.writeUInt32LE(sum, CHECKSUM_OFFSET);
   return header;
+}
+
+/**
+ * Starts the header of a frame whose payload isn't in memory. Pass the whole payload to
+ * `addToFrameHeader`. The length is stored modulo 2^32.
+ */
+export function startFrameHeader(length: number): Buffer {
+  const header = Buffer.alloc(PAYLOAD_OFFSET, FRAME_MARKER);
+  header.writeUInt32LE(length % 2 ** 32, LENGTH_OFFSET);
+  header.writeUInt32LE(computeChecksum([], header), CHECKSUM_OFFSET);
+  return header;
+}
+
+export function addToFrameHeader(header: Buffer, chunk: Buffer): void {
+  header.writeUInt32LE(crc32(chunk, header.readUInt32LE(CHECKSUM_OFFSET)), CHECKSUM_OFFSET);
 }
 
 /**

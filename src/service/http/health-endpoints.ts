@@ -1,8 +1,8 @@
 import { ReadableStream } from 'node:stream/web';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
 import type { Backup } from '../backup.ts';
+import { toPagedBody } from '../backup-pages.ts';
 import { encodeExactInChunks } from '../../node/wire/json-slices.ts';
-import type { Json } from '../../node/wire/message.ts';
 import type { NodeReport } from '../nats/node-report.ts';
 import { json } from './responses.ts';
 import type { Metric } from '../../node/api/metric.ts';
@@ -45,7 +45,10 @@ export async function handleOperationalRequest(
         leader: report().service?.leader,
       };
       if (!data) return json(503, problem);
-      const body = ReadableStream.from(encodeExactInChunks(data as unknown as Json));
+      const { pages, ...head } = data;
+      const body = pages
+        ? toPagedBody(head, pages)
+        : ReadableStream.from(encodeExactInChunks(head));
       return new Response(body as never, { headers: { 'content-type': 'application/json' } });
     }
   }

@@ -1,34 +1,118 @@
+import { TransformStream, type TransformStreamDefaultController } from 'node:stream/web';
+import type { NodeDefinition } from '../../node/api/define-node.ts';
+import { RpcError } from '../../node/api/rpc-error.ts';
 import type { Json } from '../../node/wire/json-value.ts';
-import type { ActorStorage } from '../actors/actor-storage.ts';
-import { decodeState, parseData, type StoreState } from './tables/rows.ts';
+import type { ActorProgram, ActorStorage } from '../actors/actor-storage.ts';
+import type { BackupPage, BackupPages } from '../backup-pages.ts';
+import type { Backup } from '../backup.ts';
+import type { Query } from './connection/database.ts';
+import { ENGINE_VERSION } from './postgres-node.ts';
+import { IS_KEY_ENTRY } from './tables/key-table.ts';
+import { decodeState, getDataPrefix, KEY_MAPS, parseData } from './tables/rows.ts';
 import type { Tables } from './tables/schema.ts';
 
+/** A page ends after this many rows or bytes. */
 const PAGE_SIZE = 1000;
+const PAGE_BYTES = 500_000;
 
-/** Reads a consistent snapshot of the whole state. */
-export function readState(tables: Tables, storage: ActorStorage): Promise<StoreState> {
-  const { database, schema, machine } = tables;
-  return database.transaction(async (query) => {
-    const [row] = await query<{ header: string | null }>(
-      `SELECT header FROM ${schema}.machines WHERE machine = $1`,
-      [machine],
-    );
-    await query(
-      `DECLARE state NO SCROLL CURSOR FOR
-       SELECT data FROM ${schema}.actors WHERE machine = $1
-       UNION ALL SELECT data FROM ${schema}.idempotency_keys WHERE machine = $1
-       UNION ALL SELECT data FROM ${schema}.entries WHERE machine = $1`,
-      [machine],
-    );
-    const entries: [string, string, Json][] = [];
-    for (let count = PAGE_SIZE; count === PAGE_SIZE;) {
-      const rows = await query<{ data: string }>(`FETCH ${PAGE_SIZE} FROM state`);
-      entries.push(...rows.map(parseData<Json>));
-      count = rows.length;
-    }
-    const { state, notes } = decodeState(storage, row?.header ?? null, entries);
-    return notes.keysSwapped
-      ? { ...state, keys: state.earlierKeys, earlierKeys: state.keys }
-      : state;
-  }, 'REPEATABLE READ');
+/** How long a backup waits for its reader to take a page. The server would end the transaction after 30 seconds. */
+const READER_TIMEOUT_MS = 25_000;
+
+/**
+ * Starts to read a consistent snapshot. Its transaction has its own connection and locks no rows. It
+ * ends when the pages have been read or closed, when their reader stalls, or when `signal` aborts.
+ *
+ * @throws RpcError if the database is unavailable or another backup is in progress
+ */
+export function startBackup(
+  tables: Tables,
+  { definition, program }: { definition: NodeDefinition; program: ActorProgram },
+  signal: AbortSignal,
+): Promise<Backup> {
+  const { actorStorage: storage, name: kind } = program;
+  let controller: TransformStreamDefaultController<BackupPage>;
+  const { readable, writable } = new TransformStream<BackupPage, BackupPage>({
+    start: (started) => void (controller = started),
+  });
+  const writer = writable.getWriter();
+  const fail = (reason: string) =>
+    controller.error(new Error(`A backup was interrupted. ${reason}`));
+  const onAbort = () => fail('The service is stopping.');
+  signal.addEventListener('abort', onAbort);
+  return new Promise((resolve, reject) => {
+    const read = async (query: Query) => {
+      // With outdated statistics, the planner would sort the rest of a table for every page.
+      await query('SET LOCAL enable_sort = off; SET LOCAL jit = off');
+      const { state, notes } = await readResidentState(tables, query, storage);
+      // Both back ends use the same backup format: a Raft snapshot.
+      const versions = { engine: ENGINE_VERSION, service: storage.store.version };
+      const context = { applied: { index: 1, term: 1, state, versions } };
+      const snapshot = JSON.parse(JSON.stringify(definition.backup?.({ context } as never)));
+      resolve({ kind, snapshot, pages: readable.values() as BackupPages });
+      for await (const page of readPages(tables, query, notes.keysSwapped)) {
+        const timer = setTimeout(fail, READER_TIMEOUT_MS, 'Its client stopped reading.');
+        await writer.write(page).finally(() => clearTimeout(timer));
+      }
+    };
+    tables.database
+      .transaction(read, 'REPEATABLE READ')
+      .then(() => writer.close())
+      .catch((error: Error | undefined) => {
+        const { message = '' } = error ?? {}; // A reader that cancels need not give a reason.
+        const isBusy = message.includes('behind other statements');
+        const text = isBusy ? 'Another backup or a restore is in progress. Retry later.' : message;
+        reject(new RpcError('temporarily-unavailable', text));
+        fail(text);
+      })
+      .finally(() => signal.removeEventListener('abort', onAbort));
+  });
 }
+
+/** Reads the header and the maps that the owner keeps in memory. */
+async function readResidentState({ schema, machine }: Tables, query: Query, storage: ActorStorage) {
+  const [row] = await query<{ header: string | null }>(
+    `SELECT header FROM ${schema}.machines WHERE machine = $1`,
+    [machine],
+  );
+  const rows = await query<{ data: string }>(
+    `SELECT data FROM ${schema}.entries WHERE machine = $1 AND NOT ${IS_KEY_ENTRY}`,
+    [machine],
+  );
+  return decodeState(storage, row?.header ?? null, rows.map(parseData<Json>));
+}
+
+/** Yields the actors, the two recent generations of idempotency keys, and then the older keys. */
+async function* readPages({ schema, machine }: Tables, query: Query, keysSwapped: boolean) {
+  const [current, earlier] = keysSwapped ? [KEY_MAPS[1], KEY_MAPS[0]] : KEY_MAPS;
+  // This misses keys that are stored as a digest. They appear twice, which is harmless.
+  const isOlder = KEY_MAPS.map(
+    (map) =>
+      `(SELECT true FROM ${schema}.entries WHERE machine = $1 AND key = '${map} ' || stored.key) IS NULL`,
+  ).join(' AND ');
+  for (const [map, table, column, condition] of [
+    ['actors', 'actors', 'id', 'true'],
+    ['keys', 'entries', 'key', `starts_with(data, '${getDataPrefix(current)}')`],
+    ['earlierKeys', 'entries', 'key', `starts_with(data, '${getDataPrefix(earlier)}')`],
+    ['earlierKeys', 'idempotency_keys', 'key', isOlder],
+  ] as const) {
+    for (let after = ''; ;) {
+      const rows = await query<{ key: string; data: string }>(
+        `SELECT key, data FROM (
+           SELECT *, sum(octet_length(data)) OVER (ORDER BY key) - octet_length(data) AS start FROM (
+             SELECT ${column} AS key, data FROM ${schema}.${table} AS stored
+             WHERE machine = $1 AND ${column} > $2 AND ${condition} ORDER BY ${column} LIMIT ${PAGE_SIZE}
+           ) AS matches
+         ) AS measured WHERE start < ${PAGE_BYTES} ORDER BY key`,
+        [machine, after],
+      );
+      const last = rows.at(-1);
+      if (!last) break;
+      yield { map, text: rows.map(toMember).join(',') };
+      after = last.key;
+    }
+  }
+}
+
+/** Converts `["map","key",value]` to `"key":value` without parsing the value. */
+const toMember = ({ data }: { data: string }) =>
+  data.slice(0, -1).replace(/^\["\w+",("[^"\\]*(?:\\.[^"\\]*)*"),/, '$1:');

@@ -4,22 +4,38 @@ import { migrateLog } from '../../node/storage/format.ts';
 import { stringifyExact } from '../../node/wire/exact-json.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import type { ActorProgram, ActorStorage } from '../actors/actor-storage.ts';
-import { readBackup } from '../backup.ts';
+import type { PersistedActor } from '../actors/system/persisted-actor.ts';
+import { type BackupPages, PAGED_MAPS, type PagedMap, parsePage } from '../backup-pages.ts';
+import { type BackupContents, withBackupFile } from '../backup.ts';
+import { DatabaseError } from './connection/database-error.ts';
 import { BULK_TIMEOUT_MS, type Query } from './connection/database.ts';
 import { REQUIRE_FLUSH } from './tables/lease.ts';
 import {
   encodeHeader,
   ERASED_KEYS,
-  KEY_MAPS,
+  KEYS_PER_GENERATION,
   RESIDENT_MAPS,
   type StoreState,
   toActorRow,
   toEntryKey,
   toJsonb,
+  toKeyRow,
 } from './tables/rows.ts';
 import type { Tables } from './tables/schema.ts';
 
+/** Rows per statement, for the entries that are in memory. */
 const PAGE_SIZE = 1000;
+
+/** How each table's columns after `machine` are read from a row as JSON. */
+const COLUMNS = {
+  actors: 'item->>0, item->>1, item->2, item->3, to_timestamp((item->>4)::float8 / 1000), item->>5',
+  entries: 'item->>0, item->>1',
+  // Backups record only the order of keys, newest first, so their retention period starts again.
+  idempotency_keys:
+    'item->>0, item->>1, item->>2, extract(epoch FROM now()) * 1000 - (item->>3)::float8 / 1000',
+};
+
+type Rows = [table: keyof typeof COLUMNS, rows: unknown[]];
 
 /**
  * Imports a backup, or the log of a data directory, unless the machine already has data in the database.
@@ -30,22 +46,25 @@ export async function restoreToPostgres(
   file: string,
   tables: Tables,
   { definition, program, log }: { definition: NodeDefinition; program: ActorProgram; log: Log },
+  signal: AbortSignal,
 ): Promise<void> {
+  const storage = program.actorStorage;
+  const restore = (contents: BackupContents, pages?: BackupPages) => {
+    if (contents.missing !== undefined) log(contents.missing, 'warning');
+    const snapshot = definition.restore?.(migrateLog(contents, program.migrations));
+    const { applied } = JSON.parse(stringifyExact(snapshot));
+    if (applied.versions.service > storage.store.version)
+      throw new UsageError('A newer release wrote it. Upgrade maelstate.');
+    const state = storage.store.restore(applied.state, applied.shape) as StoreState;
+    const header = encodeHeader(storage.store.version, state, { keysSwapped: false });
+    return writeState(tables, header, listRows(storage, state, pages), signal);
+  };
   if (!(await hasData(tables, tables.database.scan))) {
-    const { actorStorage: storage, name, migrations } = program;
-    let state: StoreState;
-    try {
-      const contents = readBackup(file, name);
-      if (contents.missing !== undefined) log(contents.missing, 'warning');
-      const snapshot = definition.restore?.(migrateLog(contents, migrations));
-      const { applied } = JSON.parse(stringifyExact(snapshot));
-      state = storage.store.restore(applied.state, applied.shape) as StoreState;
-    } catch (error) {
-      throw new UsageError(`Cannot restore ${file}: ${(error as Error).message}`);
-    }
-    if (await writeState(tables, storage, state)) {
-      return log(`Restored ${file} (actors: ${state.actors.size})`);
-    }
+    const count = await withBackupFile(file, program.name, restore).catch((error: Error) => {
+      if (error instanceof DatabaseError || signal.aborted) throw error;
+      throw new UsageError(`Cannot restore ${file}: ${error.message}`);
+    });
+    if (count !== undefined) return log(`Restored ${file} (actors: ${count})`);
   }
   log(
     `Skipped restoring ${file}, because PostgreSQL already has data for "${definition.actors}". To start from the backup, use an empty schema.`,
@@ -63,8 +82,17 @@ async function hasData({ schema, machine }: Tables, query: Query): Promise<boole
   return rows.some((row) => row.has_rows || JSON.parse(row.header ?? '{}').members?.lastGone > 0);
 }
 
-/** Writes a whole state in one transaction and fences the owner, if any. Returns `false` if the machine has data. */
-function writeState(tables: Tables, storage: ActorStorage, state: StoreState): Promise<boolean> {
+/**
+ * Writes a whole state in one transaction and fences the owner, if any.
+ *
+ * @returns the number of actors, or `undefined` if the machine has data
+ */
+function writeState(
+  tables: Tables,
+  header: string,
+  batches: AsyncIterable<Rows>,
+  signal: AbortSignal,
+) {
   const { database, schema, machine } = tables;
   return database.transaction(async (query) => {
     await query(
@@ -72,36 +100,64 @@ function writeState(tables: Tables, storage: ActorStorage, state: StoreState): P
       [machine],
       BULK_TIMEOUT_MS,
     );
-    if (await hasData(tables, query)) return false;
-    const insert = async (table: string, columns: string, rows: unknown[]) => {
-      while (rows.length > 0) {
-        await query(
-          `INSERT INTO ${schema}.${table} SELECT $1::text, ${columns} FROM jsonb_array_elements($2) AS item`,
-          [machine, toJsonb(rows.splice(0, PAGE_SIZE))],
-          BULK_TIMEOUT_MS,
-        );
-      }
-    };
-    const actors = state.actors.entries().map(([id, actor]) => toActorRow(storage, id, actor));
-    await insert(
-      'actors',
-      'item->>0, item->>1, item->2, item->3, to_timestamp((item->>4)::float8 / 1000), item->>5',
-      actors,
-    );
-    const entries = [...KEY_MAPS, ...RESIDENT_MAPS].flatMap((map) =>
-      state[map]
-        .entries()
-        .map(([key, value]) => [toEntryKey(map, key), JSON.stringify([map, key, value])]),
-    );
-    const erasedKeys = state.erasure?.keys ?? {};
-    if (Object.keys(erasedKeys).length > 0)
-      entries.push([ERASED_KEYS, JSON.stringify([ERASED_KEYS, '', erasedKeys])]);
-    await insert('entries', 'item->>0, item->>1', entries);
+    if (await hasData(tables, query)) return undefined;
+    let actorCount = 0;
+    for await (const [table, rows] of batches) {
+      signal.throwIfAborted();
+      if (table === 'actors') actorCount += rows.length;
+      // A key can occur twice, with its newer record first.
+      await query(
+        `INSERT INTO ${schema}.${table} SELECT $1::text, ${COLUMNS[table]} FROM jsonb_array_elements($2) AS item
+         ${table === 'actors' ? '' : 'ON CONFLICT DO NOTHING'}`,
+        [machine, toJsonb(rows)],
+        BULK_TIMEOUT_MS,
+      );
+    }
     await query(
       `UPDATE ${schema}.machines SET header = $2, owner = '', lease_until = '-infinity', seq = seq + 2
        WHERE machine = $1 RETURNING ${REQUIRE_FLUSH}`,
-      [machine, encodeHeader(storage.store.version, state, { keysSwapped: false })],
+      [machine, header],
     );
-    return true;
+    return actorCount;
   });
+}
+
+async function* listRows(
+  storage: ActorStorage,
+  state: StoreState,
+  pages?: BackupPages,
+): AsyncGenerator<Rows> {
+  /** How many more keys each generation in `entries` can hold. */
+  const room = { keys: KEYS_PER_GENERATION, earlierKeys: KEYS_PER_GENERATION };
+  let keyCount = 0;
+  function* toRows(map: PagedMap, entries: [string, unknown][]): Generator<Rows> {
+    if (map === 'actors') {
+      yield [map, entries.map(([id, actor]) => toActorRow(storage, id, actor as PersistedActor))];
+      return;
+    }
+    yield [
+      'idempotency_keys',
+      entries.map(([key, digest]) => [...toKeyRow(map, key, digest as string), keyCount++]),
+    ];
+    if (room[map] > 0) yield toEntryRows(map, entries.slice(0, room[map]));
+    room[map] -= entries.length;
+  }
+  for (const map of PAGED_MAPS) for (const page of paginate(state[map])) yield* toRows(map, page);
+  for await (const page of pages ?? []) yield* toRows(page.map, parsePage(page));
+  for (const map of RESIDENT_MAPS)
+    for (const page of paginate(state[map])) yield toEntryRows(map, page);
+  const erasedKeys = state.erasure?.keys ?? {};
+  if (Object.keys(erasedKeys).length > 0)
+    yield ['entries', [[ERASED_KEYS, JSON.stringify([ERASED_KEYS, '', erasedKeys])]]];
+}
+
+const toEntryRows = (map: string, entries: [string, unknown][]): Rows => [
+  'entries',
+  entries.map(([key, value]) => [toEntryKey(map, key), JSON.stringify([map, key, value])]),
+];
+
+function* paginate(map: { entries(): [string, unknown][] }) {
+  const entries = map.entries();
+  for (let start = 0; start < entries.length; start += PAGE_SIZE)
+    yield entries.slice(start, start + PAGE_SIZE);
 }

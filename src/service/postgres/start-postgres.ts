@@ -10,14 +10,14 @@ import { UsageError } from '../../node/wire/usage-error.ts';
 import type { ActorProgram } from '../actors/actor-storage.ts';
 import { createStoppedError, type RunningService, runService } from '../run-service.ts';
 import type { ServiceStartOptions } from '../start-options.ts';
-import { readState } from './backup.ts';
+import { startBackup } from './backup.ts';
 import { DatabaseError } from './connection/database-error.ts';
 import { Database } from './connection/database.ts';
 import type { PostgresPool } from './connection/pool.ts';
 import { startLeaseThread } from './lease-thread.ts';
 import { type OptionNamer, resolvePostgresOptions } from './options.ts';
 import { errorBody } from './peers.ts';
-import { ENGINE_VERSION, PostgresNode } from './postgres-node.ts';
+import { PostgresNode } from './postgres-node.ts';
 import { restoreToPostgres } from './restore.ts';
 import { Lease } from './tables/lease.ts';
 import { prepareSchema, quoteSchemaName } from './tables/schema.ts';
@@ -39,7 +39,7 @@ export async function startPostgresService(
 ): Promise<RunningService> {
   const { postgres, postgresSchema = 'maelstate', restore, log } = options;
   const program = checkOptions(definition, run, options, nameOf);
-  const { actorStorage: storage, name: kind } = program;
+  const { actorStorage: storage } = program;
   const actors = definition.actors as string;
   const schema = quoteSchemaName(postgresSchema, nameOf('postgresSchema'));
   const settings = resolvePostgresOptions(options, nameOf);
@@ -47,6 +47,7 @@ export async function startPostgresService(
   const processId = `${hostname()}-${process.pid}-${randomUUID().slice(0, 8)}`;
   const tables = { database, schema, machine: actors, processId };
   const lease = new Lease(tables, settings.leaseMs);
+  const stopping = new AbortController();
   let stopLeaseThread: (() => void) | undefined;
   let node: PostgresNode | undefined;
   let running: Promise<void> | undefined;
@@ -74,23 +75,14 @@ export async function startPostgresService(
       ...storage.getProcessMetrics(),
       ...((await node?.getStateMetrics()) ?? []),
     ],
-    async backup() {
-      if (!node) return undefined;
-      const state = await readState(tables, storage).catch((error: Error) => {
-        throw new RpcError('temporarily-unavailable', error.message);
-      });
-      // Both back ends use the same backup format: a Raft snapshot.
-      const versions = { engine: ENGINE_VERSION, service: storage.store.version };
-      const applied = { index: 1, term: 1, state, versions };
-      return { kind, snapshot: definition.backup?.({ context: { applied } } as never) ?? null };
-    },
+    backup: () => node && startBackup(tables, { definition, program }, stopping.signal),
     async connect(signal) {
       for (; ; await delay(STARTUP_RETRY_MS, undefined, { signal })) {
         try {
           await prepareSchema(database, schema);
           await lease.register();
           if (restore === undefined) return;
-          return await restoreToPostgres(restore, tables, { definition, program, log });
+          return await restoreToPostgres(restore, tables, { definition, program, log }, signal);
         } catch (error) {
           if (signal.aborted || !(error instanceof DatabaseError && error.isTransient)) throw error;
           if (error.message !== startupProblem) log(`${error.message} (retrying)`, 'warning');
@@ -112,6 +104,7 @@ export async function startPostgresService(
       log(address ? `${actors} is listening on ${address}` : 'Connected to PostgreSQL'),
     drain: async () => node?.drain(),
     async stop() {
+      stopping.abort();
       stopLeaseThread?.();
       await node?.stop();
       await running;

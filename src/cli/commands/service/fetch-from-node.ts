@@ -1,4 +1,7 @@
-import { sendByHttp } from '../../../service/client/transports/send-by-http.ts';
+import http from 'node:http';
+import https from 'node:https';
+import type { Backup } from '../../../service/backup.ts';
+import { decodePages } from '../../../service/backup-pages.ts';
 import { SERVICE_PORT } from '../../../service/service-port.ts';
 import { parseExact } from '../../../node/wire/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
@@ -7,7 +10,7 @@ import { escapeControlCharacters } from '../../../node/wire/escape-control-chara
 const UNAVAILABLE = 503;
 const UNAUTHORIZED = 401;
 
-/** How long a node may take to send its backup, in milliseconds. */
+/** How long a node may send nothing, in milliseconds. */
 const FETCH_TIMEOUT_MS = 300_000;
 
 /** How to reach a service: through NATS or over HTTP. */
@@ -38,30 +41,60 @@ const expectedFields = { status: 'node', backup: 'kind' };
  * @throws UsageError if the connection or authentication fails, or the server is not a maelstate
  *   service
  */
-export async function fetchFromNode(
-  page: keyof typeof expectedFields,
-  { address }: ServiceLocation,
-): Promise<unknown> {
+export async function fetchFromNode(page: 'status', location: ServiceLocation): Promise<unknown> {
+  return (await fetchPage(page, location))?.reply;
+}
+
+/** Like `fetchFromNode`. If the backup has pages, the caller must read or close them. */
+export async function fetchBackupFromNode(location: ServiceLocation): Promise<Backup | undefined> {
+  const result = await fetchPage('backup', location);
+  return result && { ...(result.reply as Backup), pages: result.pages };
+}
+
+async function fetchPage(page: keyof typeof expectedFields, { address }: ServiceLocation) {
   // An embedded service is mounted under a path.
   const url = new URL(page, addressWithToken(address).replace(/\/*$/, '/'));
   const { origin, host, pathname } = url;
-  const { status, text } = await sendByHttp(url.href, { timeoutMs: FETCH_TIMEOUT_MS }).catch(
-    (error) => {
-      throw new UsageError(`Cannot connect to ${origin}: ${error.message || error.code}`);
-    },
-  );
+  const response = await sendRequest(url).catch((error) => {
+    throw new UsageError(`Cannot connect to ${origin}: ${error.message || error.code}`);
+  });
+  const status = response.statusCode;
+  const { json: text, pages } = await decodePages(readBody(response, origin));
   const reply = parseObject(text);
   if (status === UNAUTHORIZED && 'type' in reply) {
     throw new UsageError(
       `Missing or invalid token for ${origin}. Set MAELSTATE_TOKEN, or pass --address http://:TOKEN@${host}`,
     );
   }
-  if (expectedFields[page] in reply) return reply;
+  if (expectedFields[page] in reply) return { reply, pages };
+  response.destroy();
   if (status === UNAVAILABLE && 'problem' in reply) return undefined;
+  if (status === UNAVAILABLE && 'text' in reply)
+    throw new UsageError(escapeControlCharacters(`${origin} is unavailable. ${reply.text}`));
   throw new UsageError(
     `Unexpected HTTP ${status} response from ${origin}${pathname}: ${escapeControlCharacters(text.slice(0, 80).trim())}\n` +
       'Check --address. For a service embedded in an application, include its path: http://localhost:3000/orders',
   );
+}
+
+function sendRequest(url: URL): Promise<http.IncomingMessage> {
+  const { get } = url.protocol === 'https:' ? https : http;
+  return new Promise((resolve, reject) => {
+    const request = get(url, { timeout: FETCH_TIMEOUT_MS }, resolve).on('error', reject);
+    request.on('timeout', () =>
+      request.destroy(new Error(`timed out after ${FETCH_TIMEOUT_MS} ms`)),
+    );
+  });
+}
+
+async function* readBody(response: http.IncomingMessage, origin: string): AsyncGenerator<Buffer> {
+  try {
+    yield* response;
+  } catch (error) {
+    throw new UsageError(
+      `The response from ${origin} was interrupted (${(error as Error).message}). Check the service's log, and run this command again.`,
+    );
+  }
 }
 
 /** Parses a JSON object. Returns an empty object for invalid JSON, such as a login page. */

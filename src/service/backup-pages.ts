@@ -1,0 +1,139 @@
+import { ReadableStream } from 'node:stream/web';
+import type { Json } from '../node/wire/json-value.ts';
+import { UsageError } from '../node/wire/usage-error.ts';
+
+/*
+ * A backup of actors can exceed memory, so the maps that can be large come last in its JSON, with
+ * one page of entries per line. Any JSON parser reads the same value as without the line breaks.
+ *
+ *   {"snapshot":{…,"applied":{…,"state":{…,"actors":{
+ *   "a":{…},"b":{…}
+ *   ,"c":{…}
+ *   },"keys":{
+ *   },"earlierKeys":{
+ *   }}}}}
+ */
+
+export const PAGED_MAPS = ['actors', 'keys', 'earlierKeys'] as const;
+
+export type PagedMap = (typeof PAGED_MAPS)[number];
+
+/** The line after each map's pages. */
+const CLOSING_LINES = { actors: '},"keys":{', keys: '},"earlierKeys":{', earlierKeys: '}}}}}' };
+
+const FIRST_LINE_END = ',"actors":{';
+const NEWLINE = 0x0a;
+
+export interface BackupPage {
+  map: PagedMap;
+  /** One or more members of a JSON object, separated by commas. */
+  text: string;
+}
+
+/** Pages in the order of `PAGED_MAPS`. `return` releases their source, even before the first page is read. */
+export interface BackupPages extends AsyncIterableIterator<BackupPage> {
+  return(): Promise<IteratorResult<BackupPage>>;
+}
+
+/** The part of a backup's snapshot that holds the actor store's state. */
+export interface ActorsSnapshot {
+  applied: { state: Record<string, unknown> };
+}
+
+export function parsePage({ text }: BackupPage): [key: string, value: unknown][] {
+  try {
+    return Object.entries(JSON.parse(`{${text}}`));
+  } catch {
+    throw createIncompleteError();
+  }
+}
+
+/** Yields the JSON of `head`, with the pages in its snapshot. If the pages fail, the JSON stays unfinished. */
+export async function* encodePages(
+  { snapshot, ...head }: { snapshot: Json },
+  pages: AsyncIterable<BackupPage>,
+): AsyncGenerator<Buffer> {
+  const {
+    applied: { state, ...applied },
+    ...log
+  } = snapshot as unknown as ActorsSnapshot;
+  const { actors: _actors, keys: _keys, earlierKeys: _earlierKeys, ...rest } = state;
+  const json = JSON.stringify({
+    ...head,
+    snapshot: { ...log, applied: { ...applied, state: rest } },
+  });
+  yield Buffer.from(`${json.slice(0, -'}}}}'.length)}${FIRST_LINE_END}\n`);
+  const open: PagedMap[] = [...PAGED_MAPS];
+  const close = (count: number) =>
+    open
+      .splice(0, count)
+      .map((map) => `${CLOSING_LINES[map]}\n`)
+      .join('');
+  let previous: PagedMap | undefined;
+  for await (const { map, text } of pages) {
+    yield Buffer.from(`${map === previous ? ',' : close(open.indexOf(map))}${text}\n`);
+    previous = map;
+  }
+  yield Buffer.from(close(open.length));
+}
+
+/** Returns an HTTP body that reads the pages only as fast as the client does. */
+export function toPagedBody(head: { snapshot: Json }, pages: BackupPages): ReadableStream<Buffer> {
+  const chunks = encodePages(head, pages);
+  return new ReadableStream({
+    async pull(controller) {
+      const { done, value } = await chunks.next();
+      if (done) controller.close();
+      else controller.enqueue(value);
+    },
+    cancel: async () => void (await pages.return()),
+  });
+}
+
+/**
+ * Reads the output of `encodePages` up to the first page. In `json`, the paged maps are empty.
+ * Any other text is returned whole, without pages.
+ */
+export async function decodePages(
+  chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+): Promise<{ json: string; pages?: BackupPages }> {
+  const lines = splitLines(chunks);
+  let json = (await lines.next()).value || '';
+  if (!json.endsWith(FIRST_LINE_END)) {
+    for await (const line of lines) json += `\n${line}`;
+    return { json };
+  }
+  const decoded = readPages(lines);
+  const pages: BackupPages = {
+    next: () => decoded.next(),
+    return: () => lines.return().then(() => ({ done: true, value: undefined })),
+    [Symbol.asyncIterator]: () => pages,
+  };
+  return { json: json + Object.values(CLOSING_LINES).join(''), pages };
+}
+
+async function* readPages(lines: AsyncIterable<string>): AsyncGenerator<BackupPage> {
+  const open: PagedMap[] = [...PAGED_MAPS];
+  for await (const line of lines) {
+    const [map] = open;
+    if (map && line === CLOSING_LINES[map]) open.shift();
+    else if (map) yield { map, text: line.replace(/^,/, '') };
+    else throw createIncompleteError();
+  }
+  if (open.length > 0) throw createIncompleteError();
+}
+
+const createIncompleteError = () => new UsageError('The backup is incomplete. Create it again.');
+
+/** Unlike `node:readline`, this applies backpressure and doesn't split at U+2028, which JSON doesn't escape. */
+async function* splitLines(
+  chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+): AsyncGenerator<string, void> {
+  const parts: Buffer[] = [];
+  for await (let chunk of chunks) {
+    for (let end; (end = chunk.indexOf(NEWLINE)) !== -1; chunk = chunk.subarray(end + 1))
+      yield Buffer.concat([...parts.splice(0), chunk.subarray(0, end)]).toString();
+    if (chunk.length > 0) parts.push(chunk);
+  }
+  if (parts.length > 0) yield Buffer.concat(parts.splice(0)).toString();
+}
