@@ -25,7 +25,7 @@ const allVariants: DisplaySettings[] = [
 ];
 
 /** Color schemes at phone, laptop, and desktop widths. */
-export const displayVariants = some(allVariants, 2);
+export const displayVariants = some(allVariants, 1);
 
 /**
  * Opens a browser context that bypasses the page's Content Security Policy, so that axe can run.

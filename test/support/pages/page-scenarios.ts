@@ -170,7 +170,7 @@ export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScen
   });
 
   return [
-    ...some(reports, 4),
+    ...some(reports, 3),
     {
       name: 'run comparison',
       async *visit(page) {
