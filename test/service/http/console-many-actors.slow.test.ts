@@ -3,8 +3,9 @@ import { serve } from 'maelstate/service';
 import type { Browser } from 'playwright-core';
 import { fromPromise, setup } from 'xstate';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
+import { runs } from '../../support/runs.ts';
 
-const COUNT = 100_000;
+const COUNT = runs(5000, 100_000);
 /** The number of actors to create concurrently. */
 const BATCH = 1000;
 
