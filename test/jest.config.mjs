@@ -10,7 +10,8 @@ export default {
   extensionsToTreatAsEsm: ['.ts'],
   globalSetup: '<rootDir>/test/support/jest/begin-run.mjs',
   globalTeardown: '<rootDir>/test/support/jest/end-run.mjs',
-  maxConcurrency: 12,
+  // Concurrent tests start clusters, which miss injected bugs if they get too little CPU time.
+  maxConcurrency: 3,
   maxWorkers: 3,
   moduleNameMapper: {
     // Tests import the package's entry points from the sources, as the type checker does.
