@@ -6,6 +6,7 @@ import { isActor } from '../system/persisted-actor.ts';
 import { checkExpansion } from '../values/expansion.ts';
 import { ValueError } from '../values/properties.ts';
 import type { Reference } from './reference.ts';
+import { getSlot } from './slot.ts';
 
 /**
  * Maximum length of a chain of deliveries that trigger each other. The next delivery becomes a dead
@@ -58,11 +59,12 @@ export const decodeSentEvent = ({ event }: Pick<SentEvent, 'event'>): AnyEventOb
 type Cause = { type: string; hops?: number; delivery?: Delivery } | undefined;
 
 /**
- * Assigns sequence numbers to outgoing events, using one stream per receiving machine. Receivers
- * use the stream ID and number to detect duplicates.
+ * Assigns sequence numbers to outgoing events, using one stream per slot of each receiving machine.
+ * Receivers use the stream ID and number to detect duplicates. A shard receives whole streams, so
+ * it can store the numbers as a few ranges.
  */
 export class DeliverySequencer {
-  /** The stream ID and last sequence number, by receiving machine. */
+  /** The stream ID and last sequence number, by slot and receiving machine. */
   readonly #streams = new Map<string, { stream: string; count: number }>();
 
   /**
@@ -95,9 +97,10 @@ export class DeliverySequencer {
    * Allocates the next sequence number. A resent dead letter needs a new number, because the
    * receiver remembers rejecting the old one.
    */
-  next({ machine }: Reference): Pick<Delivery, 'key' | 'stream' | 'number'> {
-    const sequence = this.#streams.get(machine) ?? { stream: crypto.randomUUID(), count: 0 };
-    this.#streams.set(machine, sequence);
+  next({ machine, id }: Reference): Pick<Delivery, 'key' | 'stream' | 'number'> {
+    const receivers = `${getSlot(id)} ${machine}`;
+    const sequence = this.#streams.get(receivers) ?? { stream: crypto.randomUUID(), count: 0 };
+    this.#streams.set(receivers, sequence);
     const number = ++sequence.count;
     return { key: `${sequence.stream}.${number}`, stream: sequence.stream, number };
   }

@@ -4,10 +4,11 @@ import type { Log } from '../../../node/api/log.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import type { DeliveriesState, Delivery, OutboxUpdate } from '../store/deliveries.ts';
 import { RequestTooLargeError } from './service-registry.ts';
+import { getSlot, SLOT_COUNT } from './slot.ts';
 import type { DeliveryResponse } from './receive.ts';
 
-/** Maximum number of concurrent delivery requests. */
-const MAX_CONCURRENT_REQUESTS = 200;
+/** Maximum number of concurrent delivery requests to each slot, so that an unavailable shard cannot use them all. */
+const MAX_CONCURRENT_REQUESTS = 12;
 
 /**
  * Initial retry delay. It doubles up to `BACKOFF_CAP_MS`. During a long outage, the delay grows to
@@ -90,10 +91,13 @@ export class OutboxDispatcher {
   readonly #queues = new Map<string, Queue>();
   /** The queue of each pending delivery, by delivery key. */
   readonly #queueByKey = new Map<string, Queue>();
-  /** Active blockers, keyed by machine (for a service) or by machine and ID (for an actor). */
+  /** Active blockers, keyed by machine and slot (for a service, whose shards fail separately) or by machine and ID. */
   readonly #blockers = new Map<string, Blocker>();
-  #activeRequestCount = 0;
-  readonly #slotWaiters: (() => void)[] = [];
+  /** The requests in progress and the queued ones, by the receiver's slot. */
+  readonly #requests = Array.from({ length: SLOT_COUNT }, () => ({
+    count: 0,
+    waiters: [] as (() => void)[],
+  }));
   #hasStopped = false;
 
   constructor(environment: DispatcherEnvironment) {
@@ -213,8 +217,8 @@ export class OutboxDispatcher {
           await blocker.cleared;
           continue;
         }
-        const result = await this.#withSlot(async () => {
-          // Either condition may have changed during the wait for a slot.
+        const result = await this.#withinLimit(to.id, async () => {
+          // Either condition may have changed during the wait.
           if (this.#findBlocker(to, ownBlocker) || !this.#isPending(delivery)) return undefined;
           return this.#attempt(id, delivery, retryState);
         });
@@ -267,16 +271,20 @@ export class OutboxDispatcher {
   }
 
   /** Runs `task` as soon as fewer than `MAX_CONCURRENT_REQUESTS` tasks are running. */
-  async #withSlot<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#activeRequestCount >= MAX_CONCURRENT_REQUESTS)
-      await new Promise<void>((resolve) => this.#slotWaiters.push(resolve));
-    else this.#activeRequestCount++;
+  async #withinLimit<T>(receiver: string, task: () => Promise<T>): Promise<T> {
+    const requests = this.#requests[getSlot(receiver)] as {
+      count: number;
+      waiters: (() => void)[];
+    };
+    if (requests.count >= MAX_CONCURRENT_REQUESTS)
+      await new Promise<void>((resolve) => requests.waiters.push(resolve));
+    else requests.count++;
     try {
       return await task();
     } finally {
-      const next = this.#slotWaiters.shift();
+      const next = requests.waiters.shift();
       if (next) next();
-      else this.#activeRequestCount--;
+      else requests.count--;
     }
   }
 
@@ -350,6 +358,6 @@ export class OutboxDispatcher {
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms).unref());
 
 const getBlockerKeys = ({ machine, id }: Delivery['to']): [service: string, actor: string] => [
-  machine,
+  JSON.stringify([machine, getSlot(id)]),
   JSON.stringify([machine, id]),
 ];

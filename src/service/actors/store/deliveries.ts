@@ -47,7 +47,7 @@ export interface OutboxUpdate {
 
 /** The receiver's record of an incoming delivery. */
 export interface Arrival {
-  /** Identifies a sequence of deliveries from one owner to one machine, numbered from 1. */
+  /** Identifies a sequence of deliveries from one owner to one slot of a machine, numbered from 1. */
   stream: string;
   number: number;
   /** The type of the event, and the machine that has sent it. */
@@ -69,7 +69,7 @@ interface StreamRecord {
 
 /**
  * Number of streams per generation. The store remembers the last 10,000 to 20,000. Each new owner
- * starts one stream per receiving machine.
+ * starts up to 16 streams per receiving machine.
  */
 const MAX_STREAMS = 10_000;
 
