@@ -11,6 +11,7 @@ import { cors } from 'hono/cors';
 import { timingSafeEqual } from 'hono/utils/buffer';
 import { errorCodes } from '../../node/wire/error-codes.ts';
 import { checkRequestOrigin } from './check-request-origin.ts';
+import { SHARDS_HEADER } from './shards-header.ts';
 
 /** A Fetch API request handler. `env` holds the bindings that `@hono/node-server` provides. */
 export type FetchHandler = (request: Request, env?: object) => Response | Promise<Response>;
@@ -158,7 +159,8 @@ function withAccessControl(
   probes: readonly string[],
 ): FetchHandler {
   const app = new Hono<{ Bindings: object }>();
-  if (origins.length > 0) app.use(cors({ origin: origins, credentials: true }));
+  if (origins.length > 0)
+    app.use(cors({ origin: origins, credentials: true, exposeHeaders: [SHARDS_HEADER] }));
   if (token !== undefined) {
     app.use(async ({ req }, next) => {
       const origin = req.header('origin');

@@ -1,10 +1,11 @@
-import type { HttpRequest } from '../transports/send-by-http.ts';
+import { SHARDS_HEADER } from '../../../transport/http/shards-header.ts';
+import type { HttpRequest, HttpResponse } from '../transports/send-by-http.ts';
 
 /** Sends an HTTP request with `fetch`. Replaces the Node.js implementation in browser builds. */
 export async function sendByHttp(
   address: string,
   { timeoutMs, signal, headers, ...init }: HttpRequest,
-): Promise<{ status: number; text: string }> {
+): Promise<HttpResponse> {
   const controller = new AbortController();
   const abort = () => controller.abort();
   const timer = setTimeout(abort, timeoutMs);
@@ -16,7 +17,8 @@ export async function sendByHttp(
       headers: { ...headers, ...login },
       signal: controller.signal,
     });
-    return { status: response.status, text: await response.text() };
+    const shards = response.headers.get(SHARDS_HEADER) ?? undefined;
+    return { status: response.status, shards, text: await response.text() };
   } catch (error) {
     throw controller.signal.aborted ? new Error(`timed out after ${timeoutMs} ms`) : error;
   } finally {

@@ -11,6 +11,7 @@ import {
   shouldTryAnotherNode,
 } from './client-transport.ts';
 import { type HttpRequest, sendByHttp } from './send-by-http.ts';
+import { ShardHints } from './shard-hints.ts';
 import { uniqueId } from '../unique-id.ts';
 
 /**
@@ -32,7 +33,7 @@ const REFUSALS = new Set([301, 302, 307, 308, 400, 401, 403, 404, 405, 407, 413,
 
 /**
  * Creates an HTTP transport. It uses one address until an attempt fails, and then the next address.
- * An address can include a path. In a browser, it can be just a path on the page's origin.
+ * If the service has shards, it prefers the address that owns a request's actor. An address can include a path. In a browser, it can be just a path on the page's origin.
  *
  * @throws TypeError if a list of addresses is empty or has an invalid entry
  */
@@ -42,20 +43,26 @@ export function createHttpTransport(
 ): ClientTransport {
   const client = uniqueId(); // The same at every address, so that any node recognizes a retry.
   const addresses = typeof address === 'string' ? [address] : validateAddresses(address);
-  const endpoints = addresses.map((url) => createEndpoint(url, checkResponse));
+  const hints = new ShardHints(addresses.length);
+  const endpoints = addresses.map((url, index) =>
+    createEndpoint(url, (hint) => hints.update(index, hint), checkResponse),
+  );
   let current = 0;
   async function withFailover<T>(
     attempt: (fetchReply: Endpoint) => Promise<T>,
     signal?: AbortSignal,
+    actorId?: unknown,
   ): Promise<T> {
-    const index = current;
+    const hinted =
+      hints.isUseful && typeof actorId === 'string' ? await hints.choose(actorId) : undefined;
+    const index = hinted ?? current;
     try {
       return await attempt(endpoints[index] as Endpoint);
     } catch (error) {
+      if (signal?.aborted || !shouldTryAnotherNode(error)) throw error;
+      hints.forget(index);
       // Concurrent requests that fail at one address advance the selection only once.
-      if (index === current && !signal?.aborted && shouldTryAnotherNode(error)) {
-        current = (index + 1) % endpoints.length;
-      }
+      if (index === current) current = (index + 1) % endpoints.length;
       throw error;
     }
   }
@@ -75,13 +82,23 @@ export function createHttpTransport(
         }
       }),
     call: ({ type, ...fields }, msgId, timeoutMs, signal) =>
-      withFailover(async (fetchReply) => {
-        const headers = { [CLIENT_HEADER]: client, [NUMBER_HEADER]: String(msgId) };
-        const body = stringifyExact(fields);
-        const reply = await fetchReply(type, { method: 'POST', headers, body, timeoutMs, signal });
-        if (Array.isArray(reply['refused'])) throw new DeniedActorsError(reply);
-        return unwrapReply(reply);
-      }, signal),
+      withFailover(
+        async (fetchReply) => {
+          const headers = { [CLIENT_HEADER]: client, [NUMBER_HEADER]: String(msgId) };
+          const body = stringifyExact(fields);
+          const reply = await fetchReply(type, {
+            method: 'POST',
+            headers,
+            body,
+            timeoutMs,
+            signal,
+          });
+          if (Array.isArray(reply['refused'])) throw new DeniedActorsError(reply);
+          return unwrapReply(reply);
+        },
+        signal,
+        fields['id'],
+      ),
     close: async () => {},
   };
 }
@@ -108,13 +125,20 @@ function validateAddresses(addresses: readonly string[]): readonly string[] {
 /** Sends a request to one address. Resolves only to a reply from the service, which may be an error reply. */
 type Endpoint = (path: string, request: HttpRequest) => Promise<Body>;
 
-function createEndpoint(address: string, checkResponse?: ResponseCheck): Endpoint {
+function createEndpoint(
+  address: string,
+  onHint: (hint: string | undefined) => void,
+  checkResponse?: ResponseCheck,
+): Endpoint {
   const baseUrl = address.replace(/\/$/, '');
   const redactedUrl = baseUrl.replace(/\/\/[^/]*@/, '//'); // Error messages must not reveal the token.
   return async (path, request) => {
-    const { status, text } = await sendByHttp(`${baseUrl}/${path}`, request).catch((error) => {
-      throw toConnectionError(error, redactedUrl);
-    });
+    const { status, text, shards } = await sendByHttp(`${baseUrl}/${path}`, request).catch(
+      (error) => {
+        throw toConnectionError(error, redactedUrl);
+      },
+    );
+    onHint(shards);
     const url = `${redactedUrl}/${path}`;
     const body = parseReply(text, status, request.method === 'POST');
     checkResponse?.({ url, requestType: path, status, body });

@@ -2,6 +2,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import { memoizeByName } from '../../../node/wire/memoize-by-name.ts';
+import { SHARDS_HEADER } from '../../../transport/http/shards-header.ts';
 
 export interface HttpRequest {
   method?: string;
@@ -9,6 +10,13 @@ export interface HttpRequest {
   body?: string;
   timeoutMs: number;
   signal?: AbortSignal | undefined;
+}
+
+export interface HttpResponse {
+  status: number;
+  text: string;
+  /** The value of `SHARDS_HEADER`. */
+  shards?: string | undefined;
 }
 
 const parseUrl = memoizeByName((url) => urlToHttpOptions(new URL(url)));
@@ -20,7 +28,7 @@ const parseUrl = memoizeByName((url) => urlToHttpOptions(new URL(url)));
 export function sendByHttp(
   url: string,
   { method, headers, body, timeoutMs, signal }: HttpRequest,
-): Promise<{ status: number; text: string }> {
+): Promise<HttpResponse> {
   const { protocol, hostname: host, port, path, auth } = parseUrl(url);
   const { request } = protocol === 'https:' ? https : http;
   // Node.js copies the options several times for each request, so pass only the necessary ones.
@@ -30,9 +38,10 @@ export function sendByHttp(
   return new Promise((resolve, reject) => {
     const outgoing = request(options, (response) => {
       const { statusCode: status = 0 } = response;
+      const shards = response.headers[SHARDS_HEADER] as string | undefined;
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject);
-      response.on('end', () => resolve({ status, text: Buffer.concat(chunks).toString() }));
+      response.on('end', () => resolve({ status, shards, text: Buffer.concat(chunks).toString() }));
     });
     const onTimeout = () => outgoing.destroy(new Error(`timed out after ${timeoutMs} ms`));
     const timer = setTimeout(onTimeout, timeoutMs);
