@@ -23,8 +23,9 @@ export class EffectRunner {
   readonly #metrics: PromiseMetrics;
   readonly #exitRecords: ProcessExitRecords;
   readonly #running = new Map<string, RunningEffect>();
-  /** Number of running promises, by name. */
+  /** Numbers of running and queued promises, by name. */
   readonly #runningCounts = new Map<string, number>();
+  readonly #waitingCounts = new Map<string, number>();
   /**
    * Queued promises by key. `#queues` orders them by due time for each name, and may still contain
    * canceled entries.
@@ -43,13 +44,14 @@ export class EffectRunner {
   begin(effect: SideEffect): void {
     const { name, key } = effect;
     const { concurrency = Infinity } = this.#getLimit(name);
-    if ((this.#runningCounts.get(name) ?? 0) < concurrency) return this.#start(effect);
+    const isShared = this.#environment.sharedLimits && concurrency < Infinity;
+    if (!isShared && (this.#runningCounts.get(name) ?? 0) < concurrency) return this.#start(effect);
     const queue =
       this.#queues.get(name) ?? new TinyQueue<SideEffect>([], (a, b) => a.dueAt - b.dueAt);
     this.#queues.set(name, queue);
     queue.push(effect);
     this.#waiting.set(key, { effect, context: captureContext() });
-    this.#metrics.getCounters(name).waiting++;
+    this.#adjustWaitingCount(name, 1);
   }
 
   /**
@@ -84,7 +86,7 @@ export class EffectRunner {
     const waiting = this.#waiting.get(key);
     if (waiting) {
       this.#waiting.delete(key);
-      this.#metrics.getCounters(waiting.effect.name).waiting--;
+      this.#adjustWaitingCount(waiting.effect.name, -1);
     }
     const effect = this.#running.get(key);
     if (!effect) return;
@@ -97,7 +99,7 @@ export class EffectRunner {
       counts[result]++;
       counts.seconds += Math.max(0, now() - effect.beganAt) / 1000;
     }
-    this.#startNext(effect.name);
+    if (!this.#environment.sharedLimits) this.#startNext(effect.name);
   }
 
   /** Cancels all timeouts and discards queued promises. */
@@ -109,6 +111,25 @@ export class EffectRunner {
   #adjustRunningCount(name: string, delta: number): void {
     this.#runningCounts.set(name, (this.#runningCounts.get(name) ?? 0) + delta);
     this.#metrics.getCounters(name).running += delta;
+    this.#reportDemand(name);
+  }
+
+  #adjustWaitingCount(name: string, delta: number): void {
+    this.#waitingCounts.set(name, (this.#waitingCounts.get(name) ?? 0) + delta);
+    this.#metrics.getCounters(name).waiting += delta;
+    this.#reportDemand(name);
+  }
+
+  #reportDemand(name: string): void {
+    const { concurrency } = this.#getLimit(name);
+    if (concurrency === undefined) return;
+    this.#environment.sharedLimits?.update(name, {
+      limit: concurrency,
+      running: this.#runningCounts.get(name) ?? 0,
+      waiting: this.#waitingCounts.get(name) ?? 0,
+      dueAt: this.#queues.get(name)?.peek()?.dueAt ?? 0,
+      startNext: () => this.#startNext(name),
+    });
   }
 
   #getLimit(name: string): Limit {
@@ -138,7 +159,7 @@ export class EffectRunner {
       const waiting = this.#waiting.get(next.key);
       if (waiting?.effect !== next) continue;
       this.#waiting.delete(next.key);
-      this.#metrics.getCounters(name).waiting--;
+      this.#adjustWaitingCount(name, -1);
       // The promise that freed the slot may belong to another request.
       return waiting.context.runInAsyncScope(() => this.#start(next));
     }

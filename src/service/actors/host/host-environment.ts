@@ -20,6 +20,23 @@ export interface HostedActorsState extends Omit<ReplicatedActorsState, 'actors' 
   keys: Pick<ReplicatedActorsState['keys'], 'get'>;
 }
 
+/** One host's promises of one name that has a concurrency limit. */
+export interface PromiseDemand {
+  limit: number;
+  running: number;
+  waiting: number;
+  /** The due time of the first queued promise. */
+  dueAt: number;
+  /** Starts the first queued promise, if there still is one. */
+  startNext(): void;
+}
+
+/** Divides the concurrency limits among several hosts. */
+export interface SharedLimits {
+  /** Must be called whenever the demand changes. Only `startNext` starts such promises. */
+  update(name: string, demand: PromiseDemand): void;
+}
+
 /** A back end that loads actors and idempotency keys on demand. It also wakes the stored actors. */
 export interface ActorSource {
   /** Loads these actors into the state, and keeps them there until `work` settles. */
@@ -74,6 +91,7 @@ export interface HostEnvironment {
   /** Shared by successive hosts on this node, so that counters never reset. */
   callMetrics?: PromiseMetrics | undefined;
   source?: ActorSource | undefined;
+  sharedLimits?: SharedLimits | undefined;
   /** Returns the latest applied state. */
   state(): HostedActorsState;
   /** Returns whether the state has reached its size limit. */
