@@ -18,6 +18,8 @@ export interface ServiceStartOptions extends HttpServerOptions {
   postgres?: string | PostgresPool | undefined;
   /** The PostgreSQL schema that holds the tables. Defaults to `maelstate`. */
   postgresSchema?: string | undefined;
+  /** With PostgreSQL, divides the actors into this many shards, up to 16, so that several processes run them. */
+  shards?: number | undefined;
   /** With PostgreSQL, how long after the owner crashes a standby takes over, in milliseconds. Defaults to 3,000. */
   leaseTimeout?: number | undefined;
   /**

@@ -44,6 +44,8 @@ export interface ServiceStatus {
   divergences?: number;
   /** The IDs of the cluster's members. */
   members: readonly EndpointId[];
+  /** With shards, the process that owns each shard, or `null` while a shard has no owner. */
+  shards?: readonly (EndpointId | null)[];
   /** The cluster ID, once it is known. It distinguishes clusters that have the same name. */
   cluster?: string;
   /**

@@ -35,6 +35,8 @@ export interface ActorBackend {
   folder?: string | undefined;
   /** Why requests fail at the moment, if a prompt retry would not help. */
   getProblem?(): string | undefined;
+  /** Present if this handler serves one shard. `route` serves a command for an actor of any shard. */
+  shard?: { index: number; route(body: Body): Promise<object> };
   /** Returns a monotonic time in milliseconds. */
   now(): number;
   /** Returns whether a request comes from the request handler of another node. */
@@ -62,7 +64,7 @@ export class ActorRequestHandler {
   readonly #backend: ActorBackend;
   /** IDs of recently forwarded messages, tracked because the network can duplicate a message. */
   readonly #forwardedIds = new Set<string>();
-  readonly #unregister: () => void;
+  readonly #unregister: (() => void) | undefined;
   #reader: ActorReader | undefined;
   #session: OwnerSession | undefined;
   #remoteOwner: ActorOwner | undefined;
@@ -72,7 +74,8 @@ export class ActorRequestHandler {
   constructor(settings: ServiceSettings, backend: ActorBackend) {
     this.#settings = settings;
     this.#backend = backend;
-    this.#unregister = settings.registry.add(settings.name, this.#execute);
+    const { index = 0, route = this.#execute } = backend.shard ?? {};
+    if (index === 0) this.#unregister = settings.registry.add(settings.name, route);
   }
 
   /** Present while this node is the owner. */
@@ -94,10 +97,12 @@ export class ActorRequestHandler {
 
   /** Starts running the actors on this node, which must have claimed `token` in the store. */
   startActors(store: ActorStore, token: number, keep: HostEnvironment['keep']): OwnerSession {
-    const { log, folder } = this.#backend;
+    const { log, folder, shard } = this.#backend;
     const { name, registry, addresses } = this.#settings;
     const sendToService = (machine: string, body: Body) =>
-      machine === name ? this.#execute(body) : registry.ask(machine, addresses, body);
+      machine === name
+        ? (shard?.route ?? this.#execute)(body)
+        : registry.ask(machine, addresses, body);
     const environment = { store, token, keep, log, folder, sendToService };
     return (this.#session = new OwnerSession(this.#settings, environment));
   }
@@ -151,7 +156,7 @@ export class ActorRequestHandler {
 
   stop(): void {
     this.#hasStopped = true;
-    this.#unregister();
+    this.#unregister?.();
     this.stopActors();
     this.#reader?.stop();
     void this.#settings.registry.close();

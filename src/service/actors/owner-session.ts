@@ -45,6 +45,7 @@ export class OwnerSession {
       ...settings,
       folder,
       source: store.source,
+      sharedLimits: store.sharedLimits,
       state: () => store.state as HostedActorsState,
       isFull: () => store.isFull,
       version: () => store.version,

@@ -1,14 +1,13 @@
 import { TransformStream, type TransformStreamDefaultController } from 'node:stream/web';
 import type { NodeDefinition } from '../../node/api/define-node.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
-import type { Json } from '../../node/wire/json-value.ts';
-import type { ActorProgram, ActorStorage } from '../actors/actor-storage.ts';
+import type { ActorProgram } from '../actors/actor-storage.ts';
 import type { BackupPage, BackupPages } from '../backup-pages.ts';
 import type { Backup } from '../backup.ts';
 import type { Query } from './connection/database.ts';
-import { ENGINE_VERSION } from './postgres-node.ts';
-import { IS_KEY_ENTRY } from './tables/key-table.ts';
-import { decodeState, getDataPrefix, KEY_MAPS, parseData } from './tables/rows.ts';
+import { ENGINE_VERSION } from './node-status.ts';
+import { readUnsharded } from './shards/merge-shards.ts';
+import { decodeState, getDataPrefix, KEY_MAPS } from './tables/rows.ts';
 import type { Tables } from './tables/schema.ts';
 
 /** A page ends after this many rows or bytes. */
@@ -43,7 +42,8 @@ export function startBackup(
     const read = async (query: Query) => {
       // With outdated statistics, the planner would sort the rest of a table for every page.
       await query('SET LOCAL enable_sort = off; SET LOCAL jit = off');
-      const { state, notes } = await readResidentState(tables, query, storage);
+      const { header, entries } = await readUnsharded(tables, query);
+      const { state, notes } = decodeState(storage, header, entries);
       // Both back ends use the same backup format: a Raft snapshot.
       const versions = { engine: ENGINE_VERSION, service: storage.store.version };
       const context = { applied: { index: 1, term: 1, state, versions } };
@@ -66,19 +66,6 @@ export function startBackup(
       })
       .finally(() => signal.removeEventListener('abort', onAbort));
   });
-}
-
-/** Reads the header and the maps that the owner keeps in memory. */
-async function readResidentState({ schema, machine }: Tables, query: Query, storage: ActorStorage) {
-  const [row] = await query<{ header: string | null }>(
-    `SELECT header FROM ${schema}.machines WHERE machine = $1`,
-    [machine],
-  );
-  const rows = await query<{ data: string }>(
-    `SELECT data FROM ${schema}.entries WHERE machine = $1 AND NOT ${IS_KEY_ENTRY}`,
-    [machine],
-  );
-  return decodeState(storage, row?.header ?? null, rows.map(parseData<Json>));
 }
 
 /** Yields the actors, the two recent generations of idempotency keys, and then the older keys. */

@@ -8,6 +8,9 @@ const MAX_POLL_INTERVAL_MS = 25;
 /** The polling interval while the database returns errors. */
 const FAILURE_INTERVAL_MS = 200;
 
+/** A full database can still be polled, so for this long, only a successful send shows that it has recovered. */
+const SEND_FAILURE_MS = 2000;
+
 /** How often messages for processes that no longer exist are deleted. */
 const SWEEP_INTERVAL_MS = 30_000;
 
@@ -54,11 +57,18 @@ export class Mailbox<Message> {
     onStatus: (problem: string | undefined) => void,
   ): Promise<void> {
     let sweptAt = -Infinity;
+    let sendFailedAt = -Infinity;
     for (let failureCount = 0; !this.#isStopped || this.#outgoing.size > 0;) {
       // The messages of a failed exchange are lost, and their senders retry.
+      const isSending = this.#outgoing.size > 0;
       const received = await this.#exchange().catch((error: Error) => error);
-      failureCount = received instanceof Error ? failureCount + 1 : 0;
-      onStatus(failureCount > 1 ? (received as Error).message : undefined);
+      if (received instanceof Error) {
+        if (isSending) sendFailedAt = performance.now();
+        if (++failureCount > 1) onStatus(received.message);
+      } else if (isSending || performance.now() - sendFailedAt > SEND_FAILURE_MS) {
+        [failureCount, sendFailedAt] = [0, -Infinity];
+        onStatus(undefined);
+      }
       for (const message of received instanceof Error ? [] : received) {
         if (receive(message)) this.#activeAt = performance.now();
       }

@@ -1,6 +1,7 @@
 import type { TSchema } from 'typebox';
 import type { NodeDefinition } from '../../node/api/define-node.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
+import { SLOT_COUNT } from '../actors/messaging/slot.ts';
 import type { ServiceStartOptions } from '../start-options.ts';
 
 /** Returns an option's name as the user writes it. */
@@ -10,6 +11,15 @@ const DAY_MS = 86_400_000;
 
 /** The numeric options that apply only to PostgreSQL. `title` is the unit. */
 export const postgresOptions = {
+  shards: {
+    type: 'integer',
+    title: 'count',
+    minimum: 1,
+    maximum: SLOT_COUNT,
+    default: undefined,
+    description:
+      'number of parts into which the actors are divided, so that several processes run them',
+  },
   leaseTimeout: {
     title: 'ms',
     minimum: 1000,
@@ -49,12 +59,14 @@ export function resolvePostgresOptions(options: ServiceStartOptions, nameOf: Opt
   const resolve = (name: keyof typeof postgresOptions): number => {
     const { title, minimum, maximum, default: fallback } = postgresOptions[name];
     const value = options[name] ?? fallback;
-    if (typeof value === 'number' && value >= minimum && value <= maximum) return value;
+    const isNumber = name === 'shards' ? Number.isInteger(value) : typeof value === 'number';
+    if (isNumber && Number(value) >= minimum && Number(value) <= maximum) return Number(value);
     throw new UsageError(
-      `Invalid ${nameOf(name)}: expected a number from ${minimum} to ${maximum} (${title}).`,
+      `Invalid ${nameOf(name)}: expected ${name === 'shards' ? 'an integer' : 'a number'} from ${minimum} to ${maximum} (${title}).`,
     );
   };
   return {
+    shardCount: options.shards === undefined ? undefined : resolve('shards'),
     leaseMs: resolve('leaseTimeout'),
     stallMs: resolve('stallTimeout'),
     cacheBytes: resolve('cacheSize') * 1_000_000,

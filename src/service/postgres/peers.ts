@@ -6,20 +6,34 @@ import type { Tables } from './tables/schema.ts';
 /** Further requests are rejected while this many are waiting for a response. */
 const MAX_PENDING = 10_000;
 
-/** How often a standby sends the owner a heartbeat, and how long the owner remembers one. */
-export const HEARTBEAT_MS = 500;
+/** How often a process sends each owner a heartbeat, and how long it waits for the response. */
+const HEARTBEAT_MS = 500;
 const HEARTBEAT_TIMEOUT_MS = 3000;
 
 /** The source of the requests that a process sends in its own name. */
 export const PEER = 'peer';
 
-/** A request for the reason that the owner cannot commit. Earlier releases respond with an error. */
-export const HEALTH = 'postgres.health';
+/** A request for the reason that an owner cannot commit. Earlier releases respond with an error. */
+const HEALTH = 'postgres.health';
+
+export interface PeerRequest {
+  /** The original sender. */
+  source: string;
+  body: Body;
+  /** Absent if the machine has no shards. */
+  shard?: number | undefined;
+}
 
 type PeerMessage =
-  | { type: 'request'; sender: string; id: number; source: string; body: Body }
+  | ({ type: 'request'; sender: string; id: number } & PeerRequest)
   | { type: 'response'; id: number; body: Body }
   | { type: 'heartbeat'; sender: string };
+
+interface PendingRequest extends Pick<PeerRequest, 'shard'> {
+  recipient: string;
+  isRoutine: boolean;
+  settle(response: Body): void;
+}
 
 export const errorBody = (reason: keyof typeof errorCodes, text: string): Body => ({
   type: 'error',
@@ -29,14 +43,15 @@ export const errorBody = (reason: keyof typeof errorCodes, text: string): Body =
 
 /** Requests and heartbeats between the processes that serve one machine. */
 export class Peers {
+  /** Why this process cannot exchange messages, if it cannot. */
+  problem: string | undefined;
   readonly #mailbox: Mailbox<PeerMessage>;
   readonly #processId: string;
-  readonly #pending = new Map<
-    number,
-    { recipient: string; isRoutine: boolean; settle(response: Body): void }
-  >();
+  readonly #pending = new Map<number, PendingRequest>();
   /** The time of each standby's latest heartbeat. */
   readonly #heartbeats = new Map<string, number>();
+  /** The owners in other processes, and their responses to this process's heartbeats. */
+  readonly #owners = new Map<string, { sentAt: number; isSilent?: boolean; problem?: string }>();
   #lastId = 0;
 
   constructor(tables: Tables) {
@@ -50,26 +65,41 @@ export class Peers {
     return [...this.#heartbeats.keys()];
   }
 
-  /** Resolves to the owner's response to a `HEALTH` request. */
-  sendHeartbeat(owner: string): Promise<Body> {
-    this.#mailbox.send(owner, { type: 'heartbeat', sender: this.#processId }, true);
-    return this.request(owner, PEER, { type: HEALTH }, HEARTBEAT_TIMEOUT_MS);
+  /** Sends heartbeats to these owners when they are due. An empty string is ignored. */
+  watch(owners: readonly string[]): void {
+    for (const id of this.#owners.keys()) if (!owners.includes(id)) this.#owners.delete(id);
+    for (const id of owners) {
+      const owner = this.#owners.get(id) ?? { sentAt: -Infinity };
+      if (id === '' || performance.now() < owner.sentAt + HEARTBEAT_MS) continue;
+      this.#owners.set(id, Object.assign(owner, { sentAt: performance.now() }));
+      this.#mailbox.send(id, { type: 'heartbeat', sender: this.#processId }, true);
+      const request = { source: PEER, body: { type: HEALTH } };
+      void this.request(id, request, HEARTBEAT_TIMEOUT_MS).then(({ code, problem }) =>
+        Object.assign(owner, { isSilent: code === errorCodes.timeout, problem }),
+      );
+    }
   }
 
-  /** Resolves to the response, which can be an error. `source` identifies the original sender. */
-  request(recipient: string, source: string, body: Body, timeoutMs: number): Promise<Body> {
+  /** Returns whether an owner has stopped responding, for example because its event loop is blocked. */
+  isSilent(owner: string): boolean {
+    return this.#owners.get(owner)?.isSilent ?? false;
+  }
+
+  /** Returns why requests to an owner currently fail, if the database has said so. */
+  getProblem(owner: string): string | undefined {
+    return this.problem ?? this.#owners.get(owner)?.problem;
+  }
+
+  /** Resolves to the response, which can be an error. */
+  request(recipient: string, request: PeerRequest, timeoutMs: number): Promise<Body> {
     if (this.#pending.size >= MAX_PENDING) {
       const text = `This process is already forwarding ${MAX_PENDING} requests. Try again later.`;
       return Promise.resolve(errorBody('temporarily-unavailable', text));
     }
     return new Promise((resolve) => {
-      const id = ++this.#lastId;
-      const isRoutine = body.type === HEALTH;
-      this.#mailbox.send(
-        recipient,
-        { type: 'request', sender: this.#processId, id, source, body },
-        isRoutine,
-      );
+      const [id, sender] = [++this.#lastId, this.#processId];
+      const isRoutine = request.body.type === HEALTH;
+      this.#mailbox.send(recipient, { type: 'request', sender, id, ...request }, isRoutine);
       const settle = (response: Body) => {
         clearTimeout(timer);
         this.#pending.delete(id);
@@ -77,24 +107,27 @@ export class Peers {
       };
       const text = `The owner ${recipient} did not respond within ${timeoutMs} ms`;
       const timer = setTimeout(settle, timeoutMs, errorBody('timeout', text));
-      this.#pending.set(id, { recipient, isRoutine, settle });
+      this.#pending.set(id, { recipient, shard: request.shard, isRoutine, settle });
     });
   }
 
-  /** Fails the requests to every process except `owner`, so that they can be retried without waiting for a timeout. */
-  abandonRequests(owner: string): void {
-    for (const { recipient, settle } of this.#pending.values()) {
-      if (recipient === owner) continue;
-      settle(errorBody('timeout', `The owner ${recipient} became unavailable before it responded`));
+  /** Fails the requests to a former owner, so that they can be retried without waiting for a timeout. */
+  abandonRequests(owner: string, shard: number | undefined): void {
+    for (const pending of this.#pending.values()) {
+      if (pending.recipient === owner && pending.shard === shard) abandon(pending);
     }
   }
 
-  /** Serves requests from other processes until `stop` is called. */
+  /**
+   * Serves requests from other processes until `stop` is called.
+   *
+   * @param getOwnProblem returns why this process cannot commit, if it cannot
+   */
   run(
-    handle: (source: string, body: Body) => Promise<Body>,
-    onStatus: (problem: string | undefined) => void,
+    handle: (request: PeerRequest) => Promise<Body>,
+    getOwnProblem: () => string | undefined,
   ): Promise<void> {
-    return this.#mailbox.run((message) => {
+    const receive = (message: PeerMessage) => {
       if (message.type === 'heartbeat') {
         this.#expireHeartbeats();
         this.#heartbeats.set(message.sender, performance.now());
@@ -104,20 +137,24 @@ export class Peers {
         return pending?.isRoutine === false;
       } else if (message.type === 'request') {
         const { sender, id, source } = message;
-        const isRoutine = message.body.type === HEALTH;
+        const isRoutine = source === PEER && message.body.type === HEALTH;
         const respond = (body: Body) =>
           this.#mailbox.send(sender, { type: 'response', id, body }, isRoutine);
-        handle(source, message.body)
-          .then(respond)
-          .catch((error: Error) => respond(errorBody('crash', error.message)));
+        if (isRoutine) respond({ type: 'ok', problem: getOwnProblem() } as Body);
+        else {
+          handle(message)
+            .then(respond)
+            .catch((error: Error) => respond(errorBody('crash', error.message)));
+        }
         return !isRoutine;
       }
       return false;
-    }, onStatus);
+    };
+    return this.#mailbox.run(receive, (problem) => (this.problem = problem));
   }
 
   stop(): void {
-    this.abandonRequests('');
+    for (const pending of this.#pending.values()) abandon(pending);
     this.#mailbox.stop();
   }
 
@@ -126,4 +163,8 @@ export class Peers {
       if (performance.now() - time > HEARTBEAT_TIMEOUT_MS) this.#heartbeats.delete(id);
     }
   }
+}
+
+function abandon({ recipient, settle }: PendingRequest): void {
+  settle(errorBody('timeout', `The owner ${recipient} became unavailable before it responded`));
 }

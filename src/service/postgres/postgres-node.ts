@@ -1,267 +1,221 @@
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import type { Metric } from '../../node/api/metric.ts';
+import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
 import { errorCodes } from '../../node/wire/error-codes.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import type { ActorRequestHandler } from '../actors/actor-request-handler.ts';
 import type { ActorProgram } from '../actors/actor-storage.ts';
-import { createNotOwnerError } from '../actors/errors.ts';
-import { DatabaseError } from './connection/database-error.ts';
-import { Owner, type OwnerOptions } from './owner/owner.ts';
-import { errorBody, HEALTH, HEARTBEAT_MS, PEER, Peers } from './peers.ts';
-import type { LeaseState, Takeover } from './tables/lease.ts';
+import { describeShards, getShardMetrics } from './node-status.ts';
+import { errorBody, Peers } from './peers.ts';
+import { Shard, type ShardOptions } from './shard.ts';
+import { listShards } from './shards/layout.ts';
+import { getShare, joinMachine, leaveMachine, listMembers } from './shards/membership.ts';
+import { ShardRouter } from './shards/shard-router.ts';
+import { readLeases } from './tables/lease.ts';
 
-/** How often a standby reads the lease. */
+/** How often the leases are read. */
 const LEASE_POLL_MS = 100;
-
-/** A request between processes for the metrics that describe the state. */
-const STATE_METRICS = 'postgres.metrics';
-const METRICS_TIMEOUT_MS = 5000;
-
-/** The Raft engine version whose client protocol this back end implements. */
-export const ENGINE_VERSION = 3;
 
 /** Requests that wait for an actor to change. */
 const LONG_POLL = /^(watch|latest)$/;
 
-export interface PostgresNodeOptions extends Omit<
-  OwnerOptions,
-  'handler' | 'storage' | 'onProblem'
+export interface PostgresNodeOptions extends Pick<
+  ShardOptions,
+  'tables' | 'leaseMs' | 'cacheBytes' | 'keyRetentionMs' | 'log'
 > {
   program: ActorProgram;
+  shardCount: number | undefined;
 }
 
-/** The reasons why requests fail, by the part that noticed them. */
-type Problems = Partial<Record<'lease' | 'commits' | 'mailbox' | 'owner', string | undefined>>;
-
-/** A process that serves one machine. It runs the actors while it holds the lease, and otherwise forwards requests. */
+/** A process that serves one machine. It competes for the leases, and routes each request to its shard. */
 export class PostgresNode {
   readonly #options: PostgresNodeOptions;
-  readonly #processId: string;
   readonly #peers: Peers;
-  readonly #handler: ActorRequestHandler;
-  /** Set while the owner serves requests. */
-  #owner: Owner | undefined;
-  #stopOwner = () => {};
-  #problems: Problems = {};
+  readonly #shards: Shard[];
+  readonly #router: ShardRouter;
+  /** The other processes that can run shards. */
+  #members: string[] = [];
+  #joinedAt = -Infinity;
+  /** Why this process cannot read or take a lease, if it cannot. */
+  #leaseProblem: string | undefined;
   #loggedProblem: string | undefined;
-  #lease: LeaseState = { holder: '', owner: '', seq: 0, token: 0 };
-  #heartbeatAt = -Infinity;
-  #isOwnerSilent = false;
+  #fatalError: Error | undefined;
   /** After a database outage, the previous owner gets time to renew its lease, so that its promises continue. */
   #acquireAfter = -Infinity;
+  #isHandingOver = false;
   #mayAcquire = true;
   #isStopped = false;
 
   constructor(options: PostgresNodeOptions) {
-    const { program, tables, log } = options;
+    const { program, tables, shardCount, cacheBytes } = options;
+    const peers = (this.#peers = new Peers(tables));
     this.#options = options;
-    this.#processId = tables.processId;
-    this.#peers = new Peers(tables);
-    this.#handler = program.actorStorage.createHandler({
-      log,
-      getProblem: () => this.#problem,
-      now: () => performance.now(),
-      isPeer: (source) => source === PEER,
-      forward: (node, body, timeoutMs, source = PEER) => {
-        if (this.#problems.mailbox !== undefined) throw createNotOwnerError(this.#problem);
-        return this.#peers.request(node, source, body, timeoutMs);
-      },
-    });
+    this.#shards = listShards(tables, shardCount).map(
+      (shardTables) =>
+        new Shard({
+          ...options,
+          tables: shardTables,
+          cacheBytes: cacheBytes / (shardCount ?? 1),
+          storage: program.actorStorage,
+          peers,
+          getForwardingProblem: (owner) => this.#leaseProblem ?? peers.getProblem(owner),
+          route: async (body) => unwrapReply(await this.#router.handle('', body)),
+        }),
+    );
+    this.#router = new ShardRouter(this.#shards);
   }
 
   get status(): ServiceStatus {
-    const { store, maxStateLength } = this.#options.program.actorStorage;
-    const owner = this.#owner;
-    const leader = owner ? this.#processId : this.#lease.owner;
-    const seq = owner?.seq ?? this.#lease.seq;
-    const others = owner ? this.#peers.listStandbys() : [leader];
-    const { length, fullMessage } = owner ?? {};
-    return {
-      role: owner ? 'owner' : 'standby',
-      leader: leader || null,
-      isReady: leader !== '' && this.#problem === undefined && !this.#isOwnerSilent,
-      term: owner?.state.token ?? this.#lease.token,
-      commitIndex: seq,
-      appliedIndex: seq,
-      logEntries: 0,
-      snapshotLength: 0,
-      ...(length !== undefined && { stateLength: length }),
-      ...(owner && maxStateLength < Infinity && { maxStateLength }),
-      ...(fullMessage !== undefined && { full: fullMessage }),
-      lag: {},
-      members: [this.#processId, ...others].filter(Boolean).toSorted(),
-      versions: { engine: ENGINE_VERSION, service: store.version },
-    };
+    const others = [...this.#members, ...this.#peers.listStandbys()];
+    return describeShards(this.#options, this.#shards, others);
+  }
+
+  /** The value of `SHARDS_HEADER`, if the machine has shards. */
+  get shardHint(): string | undefined {
+    if (this.#options.shardCount === undefined) return undefined;
+    const owned = this.#shards.flatMap(({ isLocal }, index) => (isLocal ? [index] : []));
+    return `${owned.join(',')}/${this.#shards.length}`;
   }
 
   /** Serves a client's request. The response can be an error. */
   async request(client: string, body: Body): Promise<Body> {
-    // During a shutdown, long polls return at once. Without a delay, a watcher's loop would block the event loop.
-    if (!this.#mayAcquire && LONG_POLL.test(body.type)) await delay(LEASE_POLL_MS);
-    return this.#handle(`${this.#processId} ${client}`, body);
+    // During a handover, long polls return at once. Without a delay, a watcher's loop would block the event loop.
+    if ((!this.#mayAcquire || this.#isHandingOver) && LONG_POLL.test(body.type))
+      await delay(LEASE_POLL_MS);
+    const source = `${this.#options.tables.processId} ${client}`;
+    return this.#validate(source, body) ?? this.#router.handle(source, body);
   }
 
-  /** Returns the metrics that describe the state. A standby gets them from the owner, or omits them. */
-  async getStateMetrics(): Promise<readonly Metric[]> {
-    const [owner, remote] = [this.#owner, this.#lease.owner];
-    if (owner) {
-      const groups = await owner.count().catch(() => undefined);
-      return this.#options.program.actorStorage.getStateMetrics(owner.state, groups, owner.now());
-    }
-    if (remote === '' || this.#isOwnerSilent || this.#problems.mailbox !== undefined) return [];
-    const body = { type: STATE_METRICS };
-    const response = await this.#peers.request(remote, PEER, body, METRICS_TIMEOUT_MS);
-    return (response['metrics'] ?? []) as unknown as Metric[];
+  getMetrics(): Promise<Metric[]> {
+    return getShardMetrics(this.#shards, this.#options.shardCount !== undefined);
   }
 
   /**
-   * Competes for the lease and serves requests until `stop` is called.
+   * Competes for the leases and serves requests until `stop` is called.
    *
    * @param onReady called whenever this process can serve requests
-   * @throws UsageError if a newer release has changed the stored data
+   * @throws UsageError if a newer release has changed the stored data, or another process has enabled shards
    */
   async run(onReady: () => void): Promise<void> {
+    const shards = this.#shards;
     const receiving = this.#peers.run(
-      (source, body) => this.#handleForwarded(source, body),
-      (mailbox) => mailbox !== this.#problems.mailbox && this.#setProblems({ mailbox }),
+      async ({ source, body, shard = 0 }) =>
+        shards[shard]?.handleForwarded(source, body, () => this.#validate(source, body)) ??
+        errorBody('temporarily-unavailable', `This process has no shard ${shard}`),
+      () => shards.find(({ owner }) => owner?.problem !== undefined)?.problem,
     );
     try {
       while (!this.#isStopped) {
-        try {
-          await this.#checkLease(onReady);
-        } catch (error) {
-          if (error instanceof UsageError) throw error;
-          this.#setProblems({ lease: (error as Error).message });
-          this.#follow({ ...this.#lease, owner: '' });
-        }
+        await this.#checkLeases(onReady).catch((error: Error) => {
+          this.#recordFailure(error);
+          for (const shard of shards) shard.follow({ ...shard.state, owner: '' });
+        });
+        if (this.#fatalError) throw this.#fatalError;
+        this.#logProblem();
         if (!this.#isStopped) await delay(LEASE_POLL_MS);
       }
     } finally {
-      this.#handler.stop();
-      await nextTurn(); // Lets the handler respond to the requests that it just abandoned.
-      this.#peers.stop();
+      for (const shard of shards) shard.stop();
+      await Promise.all([nextTurn(), ...shards.map(({ running }) => running)]);
+      this.#peers.stop(); // The handlers have responded to the requests that they abandoned.
       await receiving;
     }
   }
 
-  /** Starts a graceful shutdown. If there is a standby, hands the actors over now and forwards further requests. */
+  /** Starts a graceful shutdown. If there is another process, hands the actors over now and forwards further requests. */
   async drain(): Promise<void> {
+    if (this.#mayAcquire && this.#options.shardCount !== undefined) {
+      void leaveMachine(this.#options.tables).catch(() => {}); // The row also expires on its own.
+    }
     this.#mayAcquire = false;
-    if (this.#peers.listStandbys().length > 0) await this.#stepDown();
+    if (this.status.members.length > 1 && this.#shards.some(({ running }) => running))
+      await this.#stepDown();
   }
 
-  /** Waits briefly for open requests, releases the lease, and makes `run` return. */
+  /** Waits briefly for open requests, releases the leases, and makes `run` return. */
   async stop(): Promise<void> {
-    this.#mayAcquire = false;
+    await this.drain();
     await this.#stepDown();
     this.#isStopped = true;
   }
 
   async #stepDown(): Promise<void> {
-    await this.#handler.drain();
-    this.#stopOwner();
+    await Promise.all(this.#shards.map((shard) => shard.stepDown()));
   }
 
-  /** Why this process currently cannot get events committed, if it cannot. */
-  get #problem(): string | undefined {
-    const { lease, commits, mailbox, owner } = this.#problems;
-    return this.#owner ? commits : (lease ?? mailbox ?? owner);
+  #recordFailure(error: Error): void {
+    if (error instanceof UsageError) this.#fatalError = error;
+    else this.#leaseProblem = error.message;
   }
 
-  #setProblems(problems: Problems): void {
-    Object.assign(this.#problems, problems);
-    const problem = this.#problem;
+  #logProblem(): void {
+    const problem = this.#shards.find((shard) => shard.problem !== undefined)?.problem;
     if (problem === this.#loggedProblem) return;
     this.#loggedProblem = problem;
     if (problem === undefined) this.#options.log('PostgreSQL is available again');
     else this.#options.log(`${problem} (retrying)`, 'warning');
   }
 
-  async #checkLease(onReady: () => void): Promise<void> {
-    const { lease } = this.#options;
-    const current = await lease.read();
-    const owner = current.owner === this.#processId ? '' : current.owner;
-    this.#follow({ ...current, owner });
-    if (!this.#mayAcquire) return this.#setProblems({ lease: undefined });
-    if (owner !== '') {
-      this.#setProblems({ lease: undefined });
-      if (performance.now() - this.#heartbeatAt > HEARTBEAT_MS) void this.#sendHeartbeat(owner);
-      return onReady();
+  async #checkLeases(onReady: () => void): Promise<void> {
+    const { tables, shardCount, leaseMs } = this.#options;
+    const { processId } = tables;
+    const shards = this.#shards;
+    if (shardCount === undefined && shards[0]?.running) return;
+    if (
+      shardCount !== undefined &&
+      this.#mayAcquire &&
+      performance.now() > this.#joinedAt + leaseMs / 3
+    ) {
+      await joinMachine(tables, leaseMs);
+      this.#joinedAt = performance.now();
     }
-    if (current.holder !== '' && current.holder !== this.#processId) {
-      if (this.#problems.lease !== undefined) {
+    const leases = await readLeases(tables, tables.database.control);
+    for (const shard of shards) shard.follow(shard.lease.find(leases));
+    if (shardCount !== undefined) this.#members = listMembers(tables, leases);
+    this.#peers.watch(this.#mayAcquire ? shards.map(({ state }) => state.owner) : []);
+    const owners = shards.map(({ running, state }) => (running ? processId : state.owner));
+    const owned = shards.filter(({ running }) => running);
+    const missing = this.#mayAcquire
+      ? getShare(processId, this.#members, owners) - owned.length
+      : 0;
+    if (missing < 0 && !this.#isHandingOver) void this.#handOver(owned.slice(missing));
+    const free = shards.filter((_, index) => owners[index] === '').slice(0, Math.max(0, missing));
+    if (free.length === 0) this.#leaseProblem = undefined;
+    if (shards.some(({ ownerId }) => ownerId !== '')) onReady();
+    for (const shard of free) await this.#acquire(shard, onReady);
+  }
+
+  async #handOver(shards: readonly Shard[]): Promise<void> {
+    this.#isHandingOver = true;
+    await Promise.all(shards.map((shard) => shard.stepDown().then(() => shard.running)));
+    this.#isHandingOver = false;
+  }
+
+  async #acquire(shard: Shard, onReady: () => void): Promise<void> {
+    const { lease, state } = shard;
+    if (state.holder !== '' && state.holder !== this.#options.tables.processId) {
+      if (this.#leaseProblem !== undefined) {
         await lease.probe(); // A server that can be read may still reject writes.
         this.#acquireAfter = performance.now() + lease.durationMs / 2;
-        this.#setProblems({ lease: undefined });
+        this.#leaseProblem = undefined;
       }
       if (performance.now() < this.#acquireAfter) return;
     }
     const takeover = await lease.acquire();
-    if (takeover) await this.#runAsOwner(takeover, onReady);
+    if (!takeover) return;
+    if (!this.#mayAcquire) return lease.release();
+    const onOwned = () => ((this.#leaseProblem = undefined), onReady());
+    shard.run(takeover, onOwned, (error) => this.#recordFailure(error));
   }
 
-  async #sendHeartbeat(owner: string): Promise<void> {
-    this.#heartbeatAt = performance.now();
-    const { code, problem } = await this.#peers.sendHeartbeat(owner);
-    if (owner !== this.#lease.owner) return;
-    this.#isOwnerSilent = code === errorCodes.timeout;
-    if (!this.#isOwnerSilent) this.#setProblems({ owner: problem as string | undefined });
-  }
-
-  /** Tells the request handler which process to forward to. */
-  #follow(lease: LeaseState): void {
-    const { owner: node, token } = lease;
-    if (node !== this.#lease.owner) {
-      this.#heartbeatAt = -Infinity;
-      this.#isOwnerSilent = false;
-      this.#problems.owner = undefined;
-    }
-    this.#lease = lease;
-    this.#peers.abandonRequests(node);
-    this.#handler.setOwner(node === '' ? undefined : { node, token });
-  }
-
-  async #runAsOwner(takeover: Takeover, onReady: () => void): Promise<void> {
-    const { program, lease, log } = this.#options;
-    const onProblem = (commits: string | undefined) => this.#setProblems({ commits });
-    const options = { storage: program.actorStorage, handler: this.#handler, onProblem };
-    const owner = new Owner({ ...this.#options, ...options }, takeover);
-    this.#stopOwner = () => owner.stop();
-    try {
-      if (!this.#mayAcquire) return;
-      await owner.run(() => {
-        this.#owner = owner;
-        this.#setProblems({ lease: undefined, commits: undefined });
-        log(`${this.#processId} now owns the actors`);
-        onReady();
-      });
-    } catch (error) {
-      if (!this.#owner) throw error;
-      log(`${this.#processId} no longer owns the actors. ${(error as Error).message}`, 'warning');
-      this.#problems.lease = error instanceof DatabaseError ? error.message : owner.problem;
-    } finally {
-      this.#owner = undefined;
-      this.#stopOwner = () => {};
-      await lease.release().catch(() => {}); // The lease also expires on its own.
-    }
-  }
-
-  async #handleForwarded(source: string, body: Body): Promise<Body> {
-    if (!this.#owner) return errorBody('temporarily-unavailable', createNotOwnerError().message);
-    if (source !== PEER || (body.type !== STATE_METRICS && body.type !== HEALTH))
-      return this.#handle(source, body);
-    const payload =
-      body.type === HEALTH ? { problem: this.#problem } : { metrics: await this.getStateMetrics() };
-    return { type: 'ok', ...payload } as unknown as Body;
-  }
-
-  async #handle(src: string, request: Body): Promise<Body> {
+  /** Returns an error response if a request doesn't conform to the protocol. */
+  #validate(src: string, request: Body): Body | undefined {
+    const { program, tables } = this.#options;
     // Deliveries between actors have no message ID.
     const body = request.msg_id === undefined ? { msg_id: 0, ...request } : request;
-    const event = this.#options.program.protocol.decode({ src, dest: this.#processId, body });
-    if (!('text' in event)) return this.#handler.handle(src, event.body);
+    const event = program.protocol.decode({ src, dest: tables.processId, body });
+    if (!('text' in event)) return undefined;
     return { type: 'error', code: event.code ?? errorCodes['malformed-request'], text: event.text };
   }
 }

@@ -71,7 +71,7 @@ export async function restoreToPostgres(
   );
 }
 
-/** Returns whether the machine has ever stored an actor. */
+/** Returns whether the machine has ever stored an actor, or has shards. */
 async function hasData({ schema, machine }: Tables, query: Query): Promise<boolean> {
   const rows = await query<{ header: string | null; has_rows: boolean }>(
     `SELECT header, EXISTS (SELECT FROM ${schema}.actors WHERE machine = $1)
@@ -79,7 +79,8 @@ async function hasData({ schema, machine }: Tables, query: Query): Promise<boole
      FROM ${schema}.machines WHERE machine = $1`,
     [machine],
   );
-  return rows.some((row) => row.has_rows || JSON.parse(row.header ?? '{}').members?.lastGone > 0);
+  const { members, shards } = JSON.parse(rows[0]?.header ?? '{}');
+  return rows[0]?.has_rows || members?.lastGone > 0 || shards !== undefined;
 }
 
 /**

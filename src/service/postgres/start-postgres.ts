@@ -19,6 +19,7 @@ import { type OptionNamer, resolvePostgresOptions } from './options.ts';
 import { errorBody } from './peers.ts';
 import { PostgresNode } from './postgres-node.ts';
 import { restoreToPostgres } from './restore.ts';
+import { enableShards } from './shards/enable-shards.ts';
 import { Lease } from './tables/lease.ts';
 import { prepareSchema, quoteSchemaName } from './tables/schema.ts';
 
@@ -45,8 +46,7 @@ export async function startPostgresService(
   const settings = resolvePostgresOptions(options, nameOf);
   const database = await Database.open(postgres, nameOf('postgres'));
   const processId = `${hostname()}-${process.pid}-${randomUUID().slice(0, 8)}`;
-  const tables = { database, schema, machine: actors, processId };
-  const lease = new Lease(tables, settings.leaseMs);
+  const tables = { database, schema, machine: actors, leaseName: actors, processId };
   const stopping = new AbortController();
   let stopLeaseThread: (() => void) | undefined;
   let node: PostgresNode | undefined;
@@ -70,19 +70,20 @@ export async function startPostgresService(
           respond(response);
         });
     },
+    getShardHint: () => node?.shardHint,
     getStatus: () => (node ? { service: node.status } : {}),
-    getMetrics: async () => [
-      ...storage.getProcessMetrics(),
-      ...((await node?.getStateMetrics()) ?? []),
-    ],
+    getMetrics: async () => [...storage.getProcessMetrics(), ...((await node?.getMetrics()) ?? [])],
     backup: () => node && startBackup(tables, { definition, program }, stopping.signal),
     async connect(signal) {
       for (; ; await delay(STARTUP_RETRY_MS, undefined, { signal })) {
         try {
           await prepareSchema(database, schema);
-          await lease.register();
-          if (restore === undefined) return;
-          return await restoreToPostgres(restore, tables, { definition, program, log }, signal);
+          await new Lease(tables, settings.leaseMs).register();
+          if (restore !== undefined)
+            await restoreToPostgres(restore, tables, { definition, program, log }, signal);
+          if (await enableShards(tables, storage, settings.shardCount))
+            log(`Divided the actors into ${settings.shardCount} shards`);
+          return;
         } catch (error) {
           if (signal.aborted || !(error instanceof DatabaseError && error.isTransient)) throw error;
           if (error.message !== startupProblem) log(`${error.message} (retrying)`, 'warning');
@@ -93,7 +94,7 @@ export async function startPostgresService(
     start() {
       if (typeof postgres === 'string')
         stopLeaseThread = startLeaseThread(postgres, tables, settings, log);
-      const started = (node = new PostgresNode({ program, tables, lease, log, ...settings }));
+      const started = (node = new PostgresNode({ program, tables, log, ...settings }));
       void new Promise<void>((resolve) => {
         running = started
           .run(resolve)

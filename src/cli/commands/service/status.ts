@@ -62,10 +62,15 @@ function formatNodeTable(reports: readonly NodeReport[], unreachableLabel: strin
   const reference = reports.find(isReady) ?? reports[0];
   const { members = [], wanted = [] } = reference?.service ?? {};
   if (reference && usesPostgres(reference)) {
-    const getRole = (id: string) => (id === reference.service?.leader ? 'owner' : 'standby');
-    const table = formatTextTable([['PROCESS', 'ROLE'], ...members.map((id) => [id, getRole(id)])]);
-    if (reference.service?.leader) return table;
-    return `${table}\n\nNo process owns the actors. If this persists, check the server log for PostgreSQL errors.`;
+    const { leader, shards } = reference.service ?? {};
+    const rows = members.map((id) => {
+      if (!shards) return [id, id === leader ? 'owner' : 'standby'];
+      const owned = shards.flatMap((owner, index) => (owner === id ? [index] : []));
+      return [id, owned.length > 0 ? 'owner' : 'standby', owned.join(',')];
+    });
+    const table = formatTextTable([['PROCESS', 'ROLE', ...(shards ? ['SHARDS'] : [])], ...rows]);
+    if (leader) return table;
+    return `${table}\n\nNo process owns ${shards ? 'some of ' : ''}the actors. If this persists, check the server log for PostgreSQL errors.`;
   }
   const ids = [...new Set([...members, ...wanted, ...byId.keys()])].toSorted();
   const rows = ids.map((id) => {

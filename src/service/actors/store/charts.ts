@@ -1,5 +1,3 @@
-import type { VersionedMap } from '../../../replication/collections/versioned-map.ts';
-
 /*
  * Actors can outlive the machine version that created them. The store retains the description
  * ("chart") of each version while an actor uses it or needs its renames to migrate to the current
@@ -30,11 +28,15 @@ interface VersionedActor {
   before?: { chart?: number };
 }
 
+interface ActorCollection {
+  forEach(visit: (actor: VersionedActor) => void): void;
+}
+
 /** Makes a machine version current, and removes versions that are no longer needed. */
 export function registerChartVersion(
   { current, all }: Charts = { current: 0, all: {} },
   { chart, renamed }: Omit<ChartVersion, 'after'>,
-  actors: VersionedMap<string, object>,
+  actors: ActorCollection,
 ): Charts {
   const versions = listVersions(all);
   const isSame = (version: ChartVersion) => version.chart === chart;
@@ -57,11 +59,11 @@ const listVersions = (all: Charts['all']): [number, ChartVersion][] =>
 function pruneVersions(
   all: Charts['all'],
   current: number,
-  actors: VersionedMap<string, object>,
+  actors: ActorCollection,
 ): Charts['all'] {
   const [first] = Object.keys(all).map(Number);
   const used = new Set([current]);
-  actors.forEach((actor: VersionedActor) => {
+  actors.forEach((actor) => {
     for (const { chart = first } of [actor, actor.before ?? actor]) used.add(chart as number);
   });
   const retained = new Map(listVersions(all));

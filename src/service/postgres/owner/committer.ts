@@ -31,8 +31,6 @@ interface CommitTarget<Write> {
   prepare(writes: Write[]): PreparedCommit;
   /** Returns whether a write has one of these idempotency keys, given as row keys. */
   hasKey(write: Write, keys: ReadonlySet<string>): boolean;
-  /** Called when `problem` changes. */
-  onProblem(problem: string | undefined): void;
 }
 
 interface QueuedWrite<Write> {
@@ -179,15 +177,14 @@ export class Committer<Write> {
     else if (changes.actors) this.#failedChanges = changes;
     this.#failingSince ??= performance.now();
     if (performance.now() - this.#failingSince < RETRY_TIMEOUT_MS) return false;
-    if (this.problem !== error.message) this.#target.onProblem((this.problem = error.message));
+    this.problem = error.message;
     return true;
   }
 
   #recover(): void {
-    if (this.#failingSince === undefined) return;
     this.#failedChanges = {};
     this.#failingSince = undefined;
-    if (this.problem !== undefined) this.#target.onProblem((this.problem = undefined));
+    this.problem = undefined;
   }
 
   /**

@@ -1,12 +1,17 @@
 import type { ActorHost } from '../../actors/host/actor-host.ts';
 import { forEachChunked } from '../../actors/queries/for-each-chunked.ts';
+import {
+  readShardNotes,
+  registerMachineVersion,
+  registerSharedVersion,
+} from '../shards/shared-header.ts';
 import { scanActors } from '../tables/actor-table.ts';
 import { TRIMMED_FRACTION, trimHistory } from '../tables/history-table.ts';
 import { eraseKeys, expireKeys, importKeys } from '../tables/key-table.ts';
 import type { RowChanges } from '../tables/rows.ts';
 import { addWakeups, getWakeTime } from '../tables/wakeup-table.ts';
 import { sleep } from './keep-lease.ts';
-import type { Owner } from './owner.ts';
+import type { OwnerAccess } from './owner-access.ts';
 import { WAKEUP_POLL_MS, WakeupPoller } from './wakeup-poller.ts';
 
 /** How often the owner checks for keys to erase and history to trim, and retries a failed task. */
@@ -19,26 +24,33 @@ const KEY_EXPIRY_INTERVAL_MS = 10_000;
 export class Maintenance {
   /** Resolves when the actors have been counted. */
   readonly counted: Promise<void>;
-  readonly #owner: Owner;
+  readonly #owner: OwnerAccess;
   readonly #wakeups: WakeupPoller;
   readonly #keysImported: Promise<void>;
   /** How many bytes of history can be written before the next trim. The limits may have changed, so it starts at 0. */
   #historyHeadroom = 0;
 
-  constructor(owner: Owner, host: ActorHost) {
-    const { tables } = owner.options;
+  constructor(owner: OwnerAccess, host: ActorHost) {
+    const { tables, storage } = owner.options;
     this.#owner = owner;
     this.#wakeups = new WakeupPoller(owner, host);
     const { store, notes } = owner.owned;
     this.counted = this.#run('count the actors', () => owner.counts.scan());
     this.#keysImported = this.#run('copy the idempotency keys', async () => {
-      if (notes.isIndexed) return;
+      if (notes.isIndexed || tables.shard) return;
       await this.#drain(importKeys(tables, store.erasure?.keys ?? {}, owner.now()));
     });
     void this.#run('check the stored actors', () => this.#checkActors());
     void this.#run('read the timers', () => this.#drain(this.#wakeups.poll()), WAKEUP_POLL_MS);
     void this.#run('trim the history', () => this.#trimHistory(), CHECK_INTERVAL_MS);
     void this.#run('erase idempotency keys', () => this.#eraseKeys(), CHECK_INTERVAL_MS);
+    if (tables.shard && storage.maxStateLength < Infinity)
+      void this.#run(
+        'compare the size of the shards',
+        () => this.#shareLength(),
+        CHECK_INTERVAL_MS,
+      );
+    if (tables.shard?.index) return;
     void this.#run('delete expired keys', () => this.#expireKeys(), KEY_EXPIRY_INTERVAL_MS);
   }
 
@@ -83,13 +95,13 @@ export class Maintenance {
     const { tables, storage } = owner.options;
     const { isIndexed, migratedTo } = owner.owned.notes;
     if (isIndexed && migratedTo === storage.migrationKey) return;
-    const usedCharts = new Set<number | undefined>();
-    for await (const page of scanActors(tables)) {
+    const usedCharts = new Set<number>();
+    for await (const page of scanActors(tables, undefined, { isOwnShard: true })) {
       owner.signal.throwIfAborted();
       if (!isIndexed) await addWakeups(tables, page);
       const outdated: string[] = [];
       await forEachChunked(page, ([id, actor]) => {
-        usedCharts.add(actor.chart).add((actor.before ?? actor).chart);
+        usedCharts.add(actor.chart ?? 0).add((actor.before ?? actor).chart ?? 0);
         // The poller wakes the others.
         if (getWakeTime(actor) !== 0 && storage.needsMigration(actor, owner.state.charts))
           outdated.push(id);
@@ -99,9 +111,28 @@ export class Maintenance {
       if ((await Promise.all(wakeups)).includes(false)) throw new Error('A write failed');
     }
     await this.#keysImported;
-    const command = { type: 'run', token: owner.state.token, ...storage.machineVersion };
-    const notes = { isIndexed: true, migratedTo: storage.migrationKey };
-    await owner.submit({ command, usedCharts, notes });
+    const notes = {
+      isIndexed: true,
+      migratedTo: storage.migrationKey,
+      usedCharts: [...usedCharts],
+    };
+    const charts = registerMachineVersion(storage, owner.state.charts, notes.usedCharts);
+    await owner.submit(tables.shard ? { notes } : { notes, charts });
+    if (tables.shard) await registerSharedVersion(tables, storage);
+  }
+
+  /** Makes the size limit apply to all shards together. */
+  async #shareLength(): Promise<void> {
+    const owner = this.#owner;
+    const { tables, storage } = owner.options;
+    const { length: reported = 0 } = owner.owned.notes;
+    const { length = reported } = owner;
+    if (Math.abs(length - reported) > storage.maxStateLength / 1000)
+      await owner.submit({ notes: { length } });
+    const others = (await readShardNotes(tables)).notes.filter(
+      (_, index) => index !== tables.shard?.index,
+    );
+    owner.otherShardsLength = others.reduce((sum, notes) => sum + (notes.length ?? 0), 0);
   }
 
   async #trimHistory(): Promise<void> {
@@ -112,7 +143,7 @@ export class Maintenance {
     const remaining = await trimHistory(tables, storage.history);
     // The minimum keeps a history that stays just below its limit from being scanned constantly.
     const headroom = Math.max(bytes - remaining, (bytes * (1 - TRIMMED_FRACTION)) / 4);
-    this.#historyHeadroom += headroom - headroomBefore;
+    this.#historyHeadroom += headroom / (tables.shard?.count ?? 1) - headroomBefore;
   }
 
   async #eraseKeys(): Promise<void> {

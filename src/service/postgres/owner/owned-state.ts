@@ -4,6 +4,7 @@ import { estimateJsonLength } from '../../../replication/raft/state/estimate-jso
 import type { ActorStorage } from '../../actors/actor-storage.ts';
 import type { DeliveryUpdates, PersistedChange } from '../../actors/host/host-environment.ts';
 import type { IdempotencyRecord } from '../../actors/host/idempotency.ts';
+import type { Charts } from '../../actors/store/charts.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
@@ -38,8 +39,7 @@ export interface Write extends DeliveryUpdates {
   untaken?: IdempotencyRecord[];
   /** A command of the actor store other than `keep`. */
   command?: { type: string };
-  /** The machine versions that a `run` command must retain. `undefined` stands for an actor without a version. */
-  usedCharts?: Iterable<number | undefined>;
+  charts?: Charts;
   notes?: Partial<HeaderNotes>;
   /** Corrects an actor's row in the `wakeups` table. */
   wakeup?: { id: string; time: number | undefined };
@@ -61,7 +61,7 @@ const measureEntry = (key: string, value: unknown) =>
 
 /** Reads the state of a machine whose lease this process holds. */
 export async function readOwnedState(
-  { database, schema, machine }: Tables,
+  { database, schema, leaseName }: Tables,
   storage: ActorStorage,
   header: string | null,
 ): Promise<OwnedState> {
@@ -70,7 +70,7 @@ export async function readOwnedState(
     const rows: { key: string; data: string }[] = await database.write(
       `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND NOT ${IS_KEY_ENTRY}
        ORDER BY key LIMIT ${PAGE_SIZE}`,
-      [machine, after],
+      [leaseName, after],
       BULK_TIMEOUT_MS,
     );
     entries.push(...rows.map(parseData<Json>));
@@ -79,7 +79,7 @@ export async function readOwnedState(
   const { state, notes } = decodeState(storage, header, entries);
   const [keys] = await database.write<{ count: string }>(
     `SELECT count(*) FROM ${schema}.entries WHERE machine = $1 AND starts_with(data, $2)`,
-    [machine, getDataPrefix(KEY_MAPS[notes.keysSwapped ? 1 : 0])],
+    [leaseName, getDataPrefix(KEY_MAPS[notes.keysSwapped ? 1 : 0])],
     BULK_TIMEOUT_MS,
   );
   const length = entries.reduce((sum, [, key, value]) => sum + measureEntry(key, value), 0);
@@ -168,14 +168,9 @@ function applyCommands(
     arrivals: [],
     settled: [],
   };
-  for (const { command, usedCharts = [], changes, untaken, arrivals, settled } of writes) {
-    if (command) {
-      const users = Array.from(usedCharts, (chart) => ({ chart }) as PersistedActor);
-      apply(
-        command,
-        users.reduce((all, user) => all.set(String(user.chart), user), noActors),
-      );
-    }
+  for (const { command, charts, changes, untaken, arrivals, settled } of writes) {
+    if (command) apply(command, noActors);
+    if (charts) state = { ...state, charts };
     if (changes) keep.changes.push(...changes);
     if (untaken) keep.untaken.push(...untaken);
     if (arrivals) keep.arrivals.push(...arrivals);

@@ -15,6 +15,8 @@ import type {
 import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
 import type { ActorGroup } from '../../actors/queries/count-actors.ts';
 import { withTimeout } from '../connection/lane.ts';
+import { Permits } from '../shards/permits.ts';
+import { registerMachineVersion, registerSharedVersion } from '../shards/shared-header.ts';
 import { readActors, scanActors } from '../tables/actor-table.ts';
 import { readHistory } from '../tables/history-table.ts';
 import { type KeyDigest, readKeys } from '../tables/key-table.ts';
@@ -43,8 +45,6 @@ export interface OwnerOptions {
   cacheBytes: number;
   keyRetentionMs: number;
   log: Log;
-  /** Called when commits start or stop failing. */
-  onProblem(problem: string | undefined): void;
 }
 
 /**
@@ -55,6 +55,9 @@ export class Owner implements ActorStore, ActorSource {
   readonly options: OwnerOptions;
   readonly counts: ActorCounts;
   readonly source: ActorSource = this;
+  sharedLimits: Permits | undefined;
+  /** The size that the other shards have reported. They report it only if the state has a limit. */
+  otherShardsLength = 0;
   /** Set by `run`. */
   owned!: OwnedState;
   state!: HostedActorsState;
@@ -74,7 +77,7 @@ export class Owner implements ActorStore, ActorSource {
   #hasReportedFull = false;
 
   constructor(options: OwnerOptions, takeover: Takeover) {
-    const { tables, lease, handler, cacheBytes, onProblem } = options;
+    const { tables, lease, handler, cacheBytes } = options;
     this.options = options;
     this.#takeover = takeover;
     this.#clock = new ActorClock(takeover, JSON.parse(takeover.header ?? '{}').clockOffset);
@@ -91,7 +94,6 @@ export class Owner implements ActorStore, ActorSource {
     this.#committer = new Committer<Write>(lease, takeover.seq, {
       prepare: (writes) => this.#prepare(writes),
       hasKey: (write, keys) => listKeys(write).some((key) => keys.has(toRowKey(key))),
-      onProblem,
     });
     this.#readKey = createBatchReader((keys) => this.#read(() => readKeys(tables, keys)));
     this.#confirm = createBatchReader(async () => {
@@ -127,7 +129,7 @@ export class Owner implements ActorStore, ActorSource {
   }
 
   get isFull(): boolean {
-    return (this.length ?? 0) >= this.options.storage.maxStateLength;
+    return (this.length ?? 0) + this.otherShardsLength >= this.options.storage.maxStateLength;
   }
 
   get fullMessage(): string | undefined {
@@ -156,6 +158,7 @@ export class Owner implements ActorStore, ActorSource {
       committing = this.#committer.run().catch(fail);
       await this.#claim();
       if (!this.signal.aborted) {
+        if (tables.shard) this.sharedLimits = new Permits(tables, this.state.token, this.signal);
         handler.setStore(this);
         const { host } = handler.startActors(this, this.state.token, this.#keep);
         this.#maintenance = new Maintenance(this, host);
@@ -251,11 +254,12 @@ export class Owner implements ActorStore, ActorSource {
     const { store, notes } = this.owned;
     const command = { type: 'claim', node: tables.processId };
     const migratedTo = notes.migratedTo === storage.migrationKey ? notes.migratedTo : undefined;
-    // No version is discarded until `Maintenance` has found out which ones the actors use.
-    const usedCharts = Object.keys(store.charts?.all ?? {}).map(Number);
-    const run = { type: 'run', token: store.token + 1, ...storage.machineVersion };
     await this.submit({ command, notes: { migratedTo, clockOffset: this.#clock.offset } });
-    await this.submit({ command: run, usedCharts });
+    // No version is discarded until `Maintenance` has found out which ones the actors use.
+    const charts = tables.shard
+      ? await registerSharedVersion(tables, storage)
+      : registerMachineVersion(storage, store.charts);
+    await this.submit({ charts });
   }
 
   #storeClockOffset(): void {

@@ -1,6 +1,6 @@
 import type { ActorHost } from '../../actors/host/actor-host.ts';
 import { getWakeTime, scanWakeups } from '../tables/wakeup-table.ts';
-import type { Owner } from './owner.ts';
+import type { OwnerAccess } from './owner-access.ts';
 
 /** How far ahead timers are kept in memory. Polls must be more frequent than this. */
 export const WAKEUP_HORIZON_MS = 2000;
@@ -14,12 +14,12 @@ const MAX_SCHEDULED_TIMERS = 2000;
 
 /** Wakes the actors that the `wakeups` table lists. */
 export class WakeupPoller {
-  readonly #owner: Owner;
+  readonly #owner: OwnerAccess;
   readonly #host: ActorHost;
   readonly #running = new Map<string, Promise<boolean>>();
   readonly #waiting: (() => void)[] = [];
 
-  constructor(owner: Owner, host: ActorHost) {
+  constructor(owner: OwnerAccess, host: ActorHost) {
     this.#owner = owner;
     this.#host = host;
   }

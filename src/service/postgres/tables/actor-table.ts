@@ -3,6 +3,7 @@ import type { ActorGroup } from '../../actors/queries/count-actors.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import type { SqlValue } from '../connection/statement.ts';
+import { listShards } from '../shards/layout.ts';
 import { parseData, toJsonb, toRowKey } from './rows.ts';
 import type { Tables } from './schema.ts';
 
@@ -32,18 +33,19 @@ export async function readActors({ database, schema, machine }: Tables, ids: rea
 export async function* scanActors(
   tables: Tables,
   after?: string,
-  conditions: ActorConditions = {},
+  conditions: ActorConditions & { isOwnShard?: true } = {},
   pageSize = PAGE_SIZE,
 ): AsyncGenerator<ActorPage> {
   const { database, schema, machine } = tables;
   const values: SqlValue[] = [machine, after === undefined ? '' : toRowKey(after)];
   const filter = buildFilter(tables, conditions, (value) => `$${values.push(value)}`);
+  const scope = (conditions.isOwnShard && tables.shard?.condition) ?? 'true';
   for (;;) {
     const rows = await database.scan<{ id: string; data: string; found: number }>(
       `SELECT id, data, found FROM (
          SELECT *, count(*) OVER () AS found, sum(size) OVER (ORDER BY id) - size AS start FROM (
            SELECT id, data, octet_length(data) AS size FROM ${schema}.actors
-           WHERE machine = $1 AND id > $2 AND ${filter} ORDER BY id LIMIT ${pageSize}
+           WHERE machine = $1 AND id > $2 AND ${scope} AND ${filter} ORDER BY id LIMIT ${pageSize}
          ) AS matches
        ) AS measured WHERE start < ${PAGE_BYTES} ORDER BY id`,
       values,
@@ -57,7 +59,7 @@ export async function* scanActors(
 }
 
 function buildFilter(
-  { schema }: Tables,
+  tables: Tables,
   { status, state, tagged, context = [] }: ActorConditions,
   bind: (value: SqlValue) => string,
 ): string {
@@ -69,7 +71,9 @@ function buildFilter(
     `${getChild(path, depth)} ? ${bind(toText(path[depth] ?? ''))}`;
   const parts = ['true'];
   if (status === 'stuck') {
-    parts.push(`id IN (SELECT id FROM ${schema}.wakeups WHERE machine = $1 AND wake_at <= 0)`);
+    const names = listShards(tables, tables.shard?.count).map(({ leaseName }) => leaseName);
+    const running = `${tables.schema}.wakeups WHERE machine = ANY (${bind(names)}) AND wake_at <= 0`;
+    parts.push(`id IN (SELECT id FROM ${running})`);
   } else if (status !== undefined) parts.push(`status = ${bind(status)}`);
   if (state) parts.push(hasKey(state, state.length - 1));
   if (tagged) {
@@ -89,14 +93,14 @@ function buildFilter(
   return parts.join(' AND ');
 }
 
-/** Counts the actors by status and state. `seq` identifies the last write that the counts include. */
-export async function summarizeActors({ database, schema, machine }: Tables) {
+/** Counts a shard's actors by status and state. `seq` identifies the last write that the counts include. */
+export async function summarizeActors({ database, schema, machine, leaseName, shard }: Tables) {
   const rows = await database.scan<Record<'seq' | 'status' | 'value' | 'count' | 'bytes', string>>(
     `SELECT seq, status, value::text, count, bytes FROM ${schema}.machines LEFT JOIN (
        SELECT status, value, count(*), sum(octet_length(data)) AS bytes
-       FROM ${schema}.actors WHERE machine = $1 GROUP BY status, value
-     ) AS groups ON true WHERE machine = $1`,
-    [machine],
+       FROM ${schema}.actors WHERE machine = $1 AND ${shard?.condition ?? 'true'} GROUP BY status, value
+     ) AS groups ON true WHERE machine = $2`,
+    [machine, leaseName],
     BULK_TIMEOUT_MS,
   );
   const groups = rows.flatMap(({ status, value, count, bytes }) => {

@@ -25,6 +25,16 @@ CREATE TABLE ${schema}.idempotency_keys (
   orphaned_at float8,
   PRIMARY KEY (machine, key)
 );
+CREATE TABLE ${schema}.permits (
+  machine text,
+  name text,
+  shard text,
+  token bigint NOT NULL,
+  running bigint NOT NULL,
+  waiting bigint NOT NULL,
+  due_at float8 NOT NULL,
+  PRIMARY KEY (machine, name, shard)
+);
 CREATE INDEX ON ${schema}.wakeups (machine, wake_at, id) WHERE wake_at IS NOT NULL;
 CREATE INDEX ON ${schema}.idempotency_keys (machine, created_at) WHERE created_at IS NOT NULL;
 ${buildWriteFunction(schema)}
@@ -40,7 +50,8 @@ INSERT INTO ${schema}.schema_additions VALUES (1);`;
  */
 const buildWriteFunction = (schema: string) => `
 CREATE FUNCTION ${schema}.write_changes(
-  p_machine text, p_owner text, p_seq bigint, p_lease_until timestamptz, p_clock float8, changes jsonb
+  p_machine text, p_lease text, p_owner text, p_seq bigint, p_lease_until timestamptz, p_clock float8,
+  changes jsonb
 ) RETURNS text LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS $function$
 DECLARE
@@ -50,7 +61,7 @@ DECLARE
 BEGIN
   LOCK TABLE ${schema}.actors, ${schema}.entries, ${schema}.history, ${schema}.wakeups,
     ${schema}.idempotency_keys IN ROW EXCLUSIVE MODE;
-  PERFORM FROM ${schema}.machines WHERE machine = p_machine AND owner = p_owner AND seq = p_seq;
+  PERFORM FROM ${schema}.machines WHERE machine = p_lease AND owner = p_owner AND seq = p_seq;
   IF NOT FOUND THEN RETURN '{"stage":"fenced"}'; END IF;
   stage := 'rows';
   PERFORM set_config('lock_timeout', '${ROW_LOCK_TIMEOUT_MS}', true);
@@ -59,17 +70,17 @@ BEGIN
     WHERE item->>4 = 'false' AND coalesce(
       (SELECT true FROM ${schema}.idempotency_keys WHERE machine = p_machine AND key = item->>0),
       CASE WHEN item->>5 IS NOT NULL THEN coalesce(
-        (SELECT true FROM ${schema}.entries WHERE machine = p_machine AND key = item->>3),
-        (SELECT true FROM ${schema}.entries WHERE machine = p_machine AND key = item->>5)) END);
+        (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>3),
+        (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>5)) END);
     IF duplicates IS NOT NULL THEN RETURN json_build_object('duplicates', duplicates); END IF;
     IF changes ? 'droppedKeys' THEN
-      DELETE FROM ${schema}.entries WHERE machine = p_machine AND starts_with(data, changes->>'droppedKeys');
+      DELETE FROM ${schema}.entries WHERE machine = p_lease AND starts_with(data, changes->>'droppedKeys');
     END IF;
     INSERT INTO ${schema}.idempotency_keys SELECT p_machine, item->>0, item->>1, item->>2, p_clock
     FROM jsonb_array_elements(changes->'keys') AS item
     ON CONFLICT (machine, key) DO UPDATE SET (data, created_at, orphaned_at) = (excluded.data, p_clock, NULL);
-    INSERT INTO ${schema}.entries SELECT p_machine, item->>3, item->>2
-    FROM jsonb_array_elements(changes->'keys') AS item
+    INSERT INTO ${schema}.entries SELECT p_lease, item->>3, item->>2
+    FROM jsonb_array_elements(changes->'keys') AS item WHERE p_lease = p_machine
     ON CONFLICT (machine, key) DO UPDATE SET data = excluded.data;
   END IF;
   IF changes ? 'deletedActors' THEN
@@ -80,12 +91,12 @@ BEGIN
   END IF;
   IF changes ? 'deletedEntries' THEN
     FOR name IN SELECT jsonb_array_elements_text(changes->'deletedEntries') LOOP
-      DELETE FROM ${schema}.entries WHERE machine = p_machine AND key = name;
+      DELETE FROM ${schema}.entries WHERE machine = p_lease AND key = name;
     END LOOP;
   END IF;
   IF changes ? 'deletedWakeups' THEN
     FOR name IN SELECT jsonb_array_elements_text(changes->'deletedWakeups') LOOP
-      DELETE FROM ${schema}.wakeups WHERE machine = p_machine AND id = name;
+      DELETE FROM ${schema}.wakeups WHERE machine = p_lease AND id = name;
     END LOOP;
   END IF;
   IF changes ? 'actors' THEN
@@ -96,24 +107,25 @@ BEGIN
       (excluded.status, excluded.value, excluded.context, excluded.changed_at, excluded.data);
   END IF;
   IF changes ? 'entries' THEN
-    INSERT INTO ${schema}.entries SELECT p_machine, item->>0, item->>1
+    INSERT INTO ${schema}.entries SELECT p_lease, item->>0, item->>1
     FROM jsonb_array_elements(changes->'entries') AS item
     ON CONFLICT (machine, key) DO UPDATE SET data = excluded.data;
   END IF;
   IF changes ? 'wakeups' THEN
-    INSERT INTO ${schema}.wakeups SELECT p_machine, item->>0, (item->>1)::float8, item->>2
+    INSERT INTO ${schema}.wakeups SELECT p_lease, item->>0, (item->>1)::float8, item->>2
     FROM jsonb_array_elements(changes->'wakeups') AS item
     ON CONFLICT (machine, id) DO UPDATE SET wake_at = excluded.wake_at;
   END IF;
   IF changes ? 'history' THEN
-    INSERT INTO ${schema}.history SELECT p_machine, item->>0, (item->>1)::bigint, p_seq + 1, item->>2
+    INSERT INTO ${schema}.history SELECT p_machine, item->>0, (item->>1)::bigint,
+      CASE p_lease WHEN p_machine THEN p_seq + 1 ELSE p_clock END, item->>2
     FROM jsonb_array_elements(changes->'history') AS item ON CONFLICT DO NOTHING;
   END IF;
   stage := 'lease';
   PERFORM set_config('lock_timeout', '${LOCK_TIMEOUT_MS}', true);
   UPDATE ${schema}.machines SET seq = seq + 1, lease_until = p_lease_until, clock = p_clock,
     token = coalesce((changes->>'token')::bigint, token), header = coalesce(changes->>'header', header)
-  WHERE machine = p_machine AND owner = p_owner AND seq = p_seq;
+  WHERE machine = p_lease AND owner = p_owner AND seq = p_seq;
   IF FOUND AND NOT changes ? 'isProbe' THEN RETURN '{}'; END IF;
   stage := CASE WHEN FOUND THEN 'probed' ELSE 'fenced' END;
   RAISE EXCEPTION 'rolled back';

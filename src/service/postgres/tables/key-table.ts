@@ -37,10 +37,15 @@ export async function readKeys({ database, schema, machine }: Tables, keys: read
 }
 
 /** Copies the keys that an earlier release wrote. `erased` holds its keys of deleted actors. */
-export async function* importKeys(tables: Tables, erased: Record<string, KeyDigest>, now: number) {
-  const { database, schema, machine } = tables;
+export async function* importKeys(
+  tables: Tables,
+  erased: Record<string, KeyDigest>,
+  now: number,
+  query = tables.database.scan,
+) {
+  const { schema, machine } = tables;
   const insert = (keys: [string, KeyDigest][], orphanedAt: number | null) =>
-    database.scan(
+    query(
       `INSERT INTO ${schema}.idempotency_keys AS stored
        SELECT DISTINCT ON (item->>0) $1::text, item->>0, item->>1, item->>2, $3::float8, $4::float8
        FROM jsonb_array_elements($2) AS item ORDER BY item->>0, item->>2 ~ ${UNHANDLED_DATA}
@@ -52,7 +57,7 @@ export async function* importKeys(tables: Tables, erased: Record<string, KeyDige
   const erasedKeys = Object.entries(erased);
   while (erasedKeys.length > 0) yield await insert(erasedKeys.splice(0, PAGE_SIZE), 0);
   for (let after: string | undefined = ''; after !== undefined;) {
-    const rows: { key: string; data: string }[] = await database.scan(
+    const rows: { key: string; data: string }[] = await query(
       `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND ${IS_KEY_ENTRY}
        ORDER BY key LIMIT ${PAGE_SIZE}`,
       [machine, after],
@@ -106,7 +111,7 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
     const [page]: { last: string | null; erasable: string }[] = await database.scan(
       `WITH page AS MATERIALIZED (
          SELECT ctid AS row_id, key, data, orphaned_at, ${isOrphan} AS is_orphan FROM ${table} AS stored
-         WHERE machine = $1 AND key > $2 ORDER BY key LIMIT ${PAGE_SIZE}
+         WHERE machine = $1 AND key > $2 AND ${tables.shard?.condition ?? 'true'} ORDER BY key LIMIT ${PAGE_SIZE}
        ), marked AS (
          UPDATE ${table} SET orphaned_at = CASE WHEN orphaned_at IS NULL THEN $3::float8 END
          WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_orphan = (orphaned_at IS NULL)))

@@ -1,5 +1,6 @@
 import { type DatabaseError, LOCK_TIMEOUT } from '../connection/database-error.ts';
-import { TIMEOUT_MS } from '../connection/database.ts';
+import { type Query, TIMEOUT_MS } from '../connection/database.ts';
+import { getShardPrefix } from '../shards/layout.ts';
 import { type RowChanges, toJsonb } from './rows.ts';
 import { checkSchemaVersion, type Tables } from './schema.ts';
 
@@ -49,7 +50,20 @@ export interface WriteResult {
   duplicates?: string[];
 }
 
-/** The statements that use a machine's row, which holds the lease and fences writes. */
+/** Reads the rows of a machine, its shards, and its processes, by name. */
+export async function readLeases({ schema, machine }: Tables, query: Query) {
+  const rows = await query<LeaseState & { machine: string }>(
+    `SELECT machine, owner AS holder, seq, token,
+       CASE WHEN lease_until > clock_timestamp() THEN owner ELSE '' END AS owner
+     FROM ${schema}.machines WHERE machine = $1 OR starts_with(machine, $2)`,
+    [machine, getShardPrefix(machine)],
+  );
+  return new Map<string, LeaseState>(
+    rows.map((row) => [row.machine, { ...row, seq: Number(row.seq), token: Number(row.token) }]),
+  );
+}
+
+/** The statements that use the row of a machine or a shard, which holds the lease and fences writes. */
 export class Lease {
   /** How long the lease lasts after its last renewal. */
   readonly durationMs: number;
@@ -73,15 +87,15 @@ export class Lease {
   }
 
   async read(query = this.#tables.database.control): Promise<LeaseState> {
-    const { machine } = this.#tables;
-    const [row] = await query<LeaseState>(
-      `SELECT owner AS holder, seq, token,
-         CASE WHEN lease_until > clock_timestamp() THEN owner ELSE '' END AS owner
-       FROM ${this.#machines} WHERE machine = $1`,
-      [machine],
-    );
-    if (!row) throw new Error(`The row of "${machine}" in ${this.#machines} is missing`);
-    return { ...row, seq: Number(row.seq), token: Number(row.token) };
+    return this.find(await readLeases(this.#tables, query));
+  }
+
+  /** Returns this lease from the result of `readLeases`. */
+  find(leases: ReadonlyMap<string, LeaseState>): LeaseState {
+    const { leaseName } = this.#tables;
+    const state = leases.get(leaseName);
+    if (!state) throw new Error(`The row of "${leaseName}" in ${this.#machines} is missing`);
+    return state;
   }
 
   /**
@@ -126,11 +140,11 @@ export class Lease {
    * This fails unless this process is the owner and nothing was written since `seq`.
    */
   async write(seq: number, clock: number, changes: RowChanges): Promise<WriteResult> {
-    const { database, schema, machine, processId } = this.#tables;
+    const { database, schema, machine, leaseName, processId } = this.#tables;
     const json = toJsonb(changes);
     const [row] = await database.write<{ result: string }>(
-      `SELECT ${REQUIRE_FLUSH}, ${schema}.write_changes($1, $2, $3, ${this.#end}, $4, $5) AS result`,
-      [machine, processId, seq, clock, json],
+      `SELECT ${REQUIRE_FLUSH}, ${schema}.write_changes($1, $2, $3, $4, ${this.#end}, $5, $6) AS result`,
+      [machine, leaseName, processId, seq, clock, json],
       TIMEOUT_MS + json.length / CHARACTERS_PER_MS + (changes.droppedKeys ? KEY_ROTATION_MS : 0),
     );
     return JSON.parse(row?.result as string) as WriteResult;
@@ -172,9 +186,9 @@ export class Lease {
     }
   }
 
-  /** `$1` is the machine, and `$2` is this process. */
+  /** `$1` is the lease's name, and `$2` is this process. */
   async #query<Row>(text: string, ...values: number[]): Promise<Row | undefined> {
-    const { database, machine, processId } = this.#tables;
-    return (await database.control<Row>(text, [machine, processId, ...values]))[0];
+    const { database, leaseName, processId } = this.#tables;
+    return (await database.control<Row>(text, [leaseName, processId, ...values]))[0];
   }
 }

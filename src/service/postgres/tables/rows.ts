@@ -44,6 +44,10 @@ export interface HeaderNotes {
   isIndexed?: boolean;
   /** The machine version against which every actor has been checked. */
   migratedTo?: string | undefined;
+  /** The machine versions that those actors used. 0 stands for an actor without a version. */
+  usedCharts?: number[];
+  /** A shard's approximate size, if the state has a size limit. */
+  length?: number;
   /** The `doneAt` of the latest erasure that has been applied to the idempotency keys. */
   erasedAt?: number;
   /** How far the actors' clock is ahead of the server's, in milliseconds. */

@@ -5,12 +5,16 @@ import { buildAdditions } from './additions.ts';
 
 const MIGRATION_TIMEOUT_MS = 60_000;
 
-/** The tables of one machine, as one process uses them. */
+/** The tables of one machine or shard, as one process uses them. */
 export interface Tables {
   database: Database;
   /** The result of `quoteSchemaName`. */
   schema: string;
   machine: string;
+  /** The name of the lease, and of the rows that belong to it: the machine's, or a shard's. */
+  leaseName: string;
+  /** `condition` selects the shard's rows by their `id` column. */
+  shard?: { index: number; count: number; condition: string };
   processId: string;
 }
 
@@ -23,6 +27,7 @@ const WRITTEN_COLUMNS = {
   messages: 'recipient',
   wakeups: 'machine',
   idempotency_keys: 'machine',
+  permits: 'machine',
 };
 
 const LOCK_SCHEMA = `SELECT pg_advisory_xact_lock(hashtext('maelstate.schema'))`;

@@ -22,7 +22,7 @@ export function getWakeTime(actor: PersistedActor | undefined): number | undefin
 
 /** Yields the actors that the owner with this token must run by a time, earliest first. */
 export async function* scanWakeups(
-  { database, schema, machine }: Tables,
+  { database, schema, leaseName }: Tables,
   token: number,
   until: number,
 ) {
@@ -32,7 +32,7 @@ export async function* scanWakeups(
       `SELECT id, wake_at, original_id FROM ${schema}.wakeups
        WHERE machine = $1 AND (wake_at, id) > ($2, $3) AND wake_at <= $4
        ORDER BY wake_at, id LIMIT ${PAGE_SIZE}`,
-      [machine, last.wake_at, last.id, until],
+      [leaseName, last.wake_at, last.id, until],
     );
     for (const { id, wake_at: at, original_id: original } of rows) {
       yield { id: original === null ? id : (JSON.parse(original) as string), at: Number(at) };
@@ -42,7 +42,7 @@ export async function* scanWakeups(
 }
 
 /** Adds the rows of actors that an earlier release wrote. It never delays a row that a concurrent commit wrote. */
-export async function addWakeups({ database, schema, machine }: Tables, page: ActorPage) {
+export async function addWakeups({ database, schema, leaseName }: Tables, page: ActorPage) {
   const rows = page.flatMap(([id, actor]) => {
     const time = getWakeTime(actor);
     return time === undefined ? [] : [toWakeupRow(id, time)];
@@ -52,7 +52,7 @@ export async function addWakeups({ database, schema, machine }: Tables, page: Ac
     `INSERT INTO ${schema}.wakeups AS stored
      SELECT $1::text, item->>0, (item->>1)::float8, item->>2 FROM jsonb_array_elements($2) AS item
      ON CONFLICT (machine, id) DO UPDATE SET wake_at = excluded.wake_at WHERE excluded.wake_at < stored.wake_at`,
-    [machine, toJsonb(rows)],
+    [leaseName, toJsonb(rows)],
     BULK_TIMEOUT_MS,
   );
 }

@@ -1,0 +1,20 @@
+import type { Log } from '../../../node/api/log.ts';
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import type { HostedActorsState } from '../../actors/host/host-environment.ts';
+import type { Tables } from '../tables/schema.ts';
+import type { ActorCounts } from './actor-counts.ts';
+import type { OwnedState, Write } from './owned-state.ts';
+
+/** The parts of `Owner` that its background tasks use. */
+export interface OwnerAccess {
+  readonly options: { tables: Tables; storage: ActorStorage; keyRetentionMs: number; log: Log };
+  readonly owned: OwnedState;
+  readonly state: HostedActorsState;
+  readonly counts: ActorCounts;
+  readonly signal: AbortSignal;
+  readonly problem: string | undefined;
+  readonly length: number | undefined;
+  otherShardsLength: number;
+  now(): number;
+  submit(write: Write): Promise<void>;
+}

@@ -1,0 +1,163 @@
+import type { Metric } from '../../node/api/metric.ts';
+import type { Body } from '../../node/wire/message.ts';
+import type { ActorRequestHandler } from '../actors/actor-request-handler.ts';
+import { createNotOwnerError } from '../actors/errors.ts';
+import { DatabaseError } from './connection/database-error.ts';
+import { Owner, type OwnerOptions } from './owner/owner.ts';
+import { errorBody, PEER, type Peers } from './peers.ts';
+import { checkShardCount } from './shards/layout.ts';
+import { Lease, type LeaseState, type Takeover } from './tables/lease.ts';
+
+/** A request between processes for the metrics that describe the state. */
+const STATE_METRICS = 'postgres.metrics';
+const METRICS_TIMEOUT_MS = 5000;
+
+export interface ShardOptions extends Omit<OwnerOptions, 'lease' | 'handler'> {
+  leaseMs: number;
+  peers: Peers;
+  /** Returns why requests cannot get through to an owner in another process, if they cannot. */
+  getForwardingProblem(owner: string): string | undefined;
+  /** Serves a command for an actor of any shard. */
+  route(body: Body): Promise<object>;
+}
+
+/**
+ * The actors under one lease: a shard, or a whole unsharded machine. This process runs them while it
+ * holds the lease, and otherwise forwards their requests.
+ */
+export class Shard {
+  readonly lease: Lease;
+  /** Set while this process serves as the owner. */
+  owner: Owner | undefined;
+  /** Settles when this process has given up the lease. It is set from the moment of the takeover. */
+  running: Promise<void> | undefined;
+  /** The lease as it was last read. Its `owner` is never this process. */
+  state: LeaseState = { holder: '', owner: '', seq: 0, token: 0 };
+  readonly #options: ShardOptions;
+  readonly #handler: ActorRequestHandler;
+  #stopOwner = () => {};
+
+  constructor(options: ShardOptions) {
+    const { storage, tables, leaseMs, peers, log, route } = options;
+    this.#options = options;
+    this.lease = new Lease(tables, leaseMs);
+    this.#handler = storage.createHandler({
+      log,
+      ...(tables.shard && { shard: { index: tables.shard.index, route } }),
+      getProblem: () => this.problem,
+      now: () => performance.now(),
+      isPeer: (source) => source === PEER,
+      forward: (node, body, timeoutMs, source = PEER) => {
+        if (peers.problem !== undefined) throw createNotOwnerError(peers.problem);
+        return peers.request(node, { source, body, shard: tables.shard?.index }, timeoutMs);
+      },
+    });
+  }
+
+  get isLocal(): boolean {
+    return this.owner !== undefined;
+  }
+
+  /** The owner's process ID, or an empty string. */
+  get ownerId(): string {
+    return this.owner ? this.#options.tables.processId : this.state.owner;
+  }
+
+  /** Why events currently cannot be committed, if the database has said so. */
+  get problem(): string | undefined {
+    return this.owner ? this.owner.problem : this.#options.getForwardingProblem(this.state.owner);
+  }
+
+  get isAvailable(): boolean {
+    const { ownerId } = this;
+    return ownerId !== '' && this.problem === undefined && !this.#options.peers.isSilent(ownerId);
+  }
+
+  handle(source: string, body: Body): Promise<Body> {
+    return this.#handler.handle(source, body);
+  }
+
+  /** Serves a request from another process, and never forwards it again. */
+  async handleForwarded(
+    source: string,
+    body: Body,
+    validate: () => Body | undefined,
+  ): Promise<Body> {
+    if (!this.owner) return errorBody('temporarily-unavailable', createNotOwnerError().message);
+    if (source !== PEER || body.type !== STATE_METRICS)
+      return validate() ?? this.handle(source, body);
+    return { type: 'ok', metrics: await this.getStateMetrics() } as unknown as Body;
+  }
+
+  /** Returns the metrics that describe the state, or none if the owner is unavailable. */
+  async getStateMetrics(): Promise<readonly Metric[]> {
+    const { storage, peers, tables } = this.#options;
+    const { owner, ownerId } = this;
+    if (owner) {
+      const groups = await owner.count().catch(() => undefined);
+      return storage.getStateMetrics(owner.state, groups, owner.now());
+    }
+    if (ownerId === '' || peers.isSilent(ownerId) || peers.problem !== undefined) return [];
+    const request = { source: PEER, body: { type: STATE_METRICS }, shard: tables.shard?.index };
+    const response = await peers.request(ownerId, request, METRICS_TIMEOUT_MS);
+    return (response['metrics'] ?? []) as unknown as Metric[];
+  }
+
+  /** Tells the request handler which process to forward to. */
+  follow(state: LeaseState): void {
+    const { peers, tables } = this.#options;
+    const node = state.owner === tables.processId ? '' : state.owner;
+    if (node !== this.state.owner) peers.abandonRequests(this.state.owner, tables.shard?.index);
+    this.state = { ...state, owner: node };
+    this.#handler.setOwner(node === '' ? undefined : { node, token: state.token });
+  }
+
+  /**
+   * Runs the actors after this process has taken the lease.
+   *
+   * @param onFailure gets the error that prevented the start or ended the ownership, unless the database is fine
+   */
+  run(takeover: Takeover, onReady: () => void, onFailure: (error: Error) => void): void {
+    this.running = this.#runAsOwner(takeover, onReady)
+      .catch(onFailure)
+      .finally(() => (this.running = undefined));
+  }
+
+  /** Waits briefly for open requests, and then gives up the lease if this process has it. */
+  async stepDown(): Promise<void> {
+    await this.#handler.drain();
+    this.#stopOwner();
+  }
+
+  stop(): void {
+    this.#stopOwner();
+    this.#handler.stop();
+  }
+
+  async #runAsOwner(takeover: Takeover, onReady: () => void): Promise<void> {
+    const { tables, log } = this.#options;
+    const { machine, processId, shard } = tables;
+    const subject = shard ? `shard ${shard.index}` : 'the actors';
+    const owner = new Owner(
+      { ...this.#options, lease: this.lease, handler: this.#handler },
+      takeover,
+    );
+    this.#stopOwner = () => owner.stop();
+    try {
+      checkShardCount(machine, takeover.header);
+      await owner.run(() => {
+        this.owner = owner;
+        log(`${processId} now owns ${subject}`);
+        onReady();
+      });
+    } catch (error) {
+      if (!this.owner) throw error;
+      log(`${processId} no longer owns ${subject}. ${(error as Error).message}`, 'warning');
+      if (error instanceof DatabaseError) throw error;
+    } finally {
+      this.owner = undefined;
+      this.#stopOwner = () => {};
+      await this.lease.release().catch(() => {}); // The lease also expires on its own.
+    }
+  }
+}

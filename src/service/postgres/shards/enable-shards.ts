@@ -1,0 +1,78 @@
+import type { Json } from '../../../node/wire/json-value.ts';
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
+import { importKeys, IS_KEY_ENTRY } from '../tables/key-table.ts';
+import { REQUIRE_FLUSH } from '../tables/lease.ts';
+import { decodeState, encodeHeader, parseData } from '../tables/rows.ts';
+import type { Tables } from '../tables/schema.ts';
+import {
+  checkShardCount,
+  getShardIndex,
+  getShardPrefix,
+  SHARDED_VERSION,
+  toShardIndexSql,
+} from './layout.ts';
+
+/**
+ * Divides an unsharded machine in one transaction, which also fences its owner. Does nothing
+ * without a count. Returns whether it divided the machine.
+ *
+ * @throws UsageError if the machine already has a different number of shards
+ */
+export async function enableShards(tables: Tables, storage: ActorStorage, count?: number) {
+  const { database, schema, machine } = tables;
+  const readHeader = async (query: Query, lock = '') => {
+    const [row] = await query<{ header: string | null; clock: number }>(
+      `SELECT header, clock FROM ${schema}.machines WHERE machine = $1 ${lock}`,
+      [machine],
+    );
+    const { header = null, clock = 0 } = row ?? {};
+    checkShardCount(machine, header, count);
+    return JSON.parse(header ?? '{}').shards === count ? undefined : { header, clock };
+  };
+  if (!(await readHeader(database.control)) || count === undefined) return false;
+  return database.transaction(async (query) => {
+    const current = await readHeader(query, 'FOR UPDATE');
+    if (!current) return false;
+    const run: Query = (text, values) => query(text, values, BULK_TIMEOUT_MS);
+    const rows = await run<{ key: string; data: string }>(
+      `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND NOT ${IS_KEY_ENTRY}`,
+      [machine],
+    );
+    const { state, notes } = decodeState(storage, current.header, rows.map(parseData<Json>));
+    if (!notes.isIndexed) {
+      const now = Math.max(Number(current.clock), Date.now());
+      for await (const _ of importKeys(tables, state.erasure?.keys ?? {}, now, run));
+    }
+    // An outbox goes to its sender's shard. Every shard must recognize earlier deliveries.
+    const everyIndex = [...Array(count).keys()];
+    const targets = rows.flatMap((row) => {
+      const [map, id] = parseData(row);
+      const indexes =
+        map === 'sent' ? [getShardIndex(id, count)] : map === 'traffic' ? [0] : everyIndex;
+      return indexes.map((index) => [row.key, String(index)] as const);
+    });
+    const { version } = storage.store;
+    await run(
+      `INSERT INTO ${schema}.entries SELECT $2 || index, key, data
+       FROM ${schema}.entries JOIN unnest($3::text[], $4::text[]) AS target (key, index) USING (key)
+       WHERE machine = $1;
+       DELETE FROM ${schema}.entries WHERE machine = $1;
+       UPDATE ${schema}.wakeups SET machine = $2 || ${toShardIndexSql(count)} WHERE machine = $1;
+       INSERT INTO ${schema}.machines (machine, seq, token, clock, header)
+       SELECT $2 || index, seq, token, clock, $5 FROM ${schema}.machines, generate_series(0, ${count - 1}) AS index
+       WHERE machine = $1;
+       UPDATE ${schema}.machines SET owner = '', lease_until = '-infinity', seq = seq + 2, header = $6
+       WHERE machine = $1 RETURNING ${REQUIRE_FLUSH}`,
+      [
+        machine,
+        getShardPrefix(machine),
+        targets.map(([key]) => key),
+        targets.map(([, index]) => index),
+        encodeHeader(version, state, { ...notes, migratedTo: undefined }),
+        JSON.stringify({ version: SHARDED_VERSION, shards: count, charts: state.charts }),
+      ],
+    );
+    return true;
+  });
+}

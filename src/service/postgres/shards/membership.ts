@@ -1,0 +1,46 @@
+import { getLeaseEnd, type LeaseState } from '../tables/lease.ts';
+import type { Tables } from '../tables/schema.ts';
+import { getShardPrefix } from './layout.ts';
+
+/*
+ * A process announces that it can run shards with a row in `machines` that is named
+ * `MACHINE#PROCESS`. The row is a lease, so it expires and is renewed like the leases of shards.
+ */
+
+/** Adds or renews this process's row, and deletes the rows of processes that are long gone. */
+export async function joinMachine(tables: Tables, leaseMs: number): Promise<void> {
+  const { database, schema, machine, processId } = tables;
+  await database.control(
+    `INSERT INTO ${schema}.machines (machine, owner, lease_until) VALUES ($1 || $2, $2, ${getLeaseEnd(leaseMs)})
+     ON CONFLICT (machine) DO UPDATE SET lease_until = excluded.lease_until;
+     DELETE FROM ${schema}.machines WHERE machine = $1 || owner AND lease_until < now() - interval '1 min'`,
+    [getShardPrefix(machine), processId],
+  );
+}
+
+export async function leaveMachine({ database, schema, machine, processId }: Tables) {
+  await database.control(`DELETE FROM ${schema}.machines WHERE machine = $1`, [
+    getShardPrefix(machine) + processId,
+  ]);
+}
+
+/** Returns the other processes that can run shards. */
+export function listMembers({ machine, processId }: Tables, leases: Map<string, LeaseState>) {
+  return [...leases].flatMap(([name, { owner }]) =>
+    owner !== processId && name === getShardPrefix(machine) + owner ? [owner] : [],
+  );
+}
+
+/**
+ * Returns how many shards a process should own. If the shards don't divide evenly, the extra ones go
+ * to the processes that already own the most, so that few shards move.
+ *
+ * @param owners the owner of each shard
+ */
+export function getShare(processId: string, others: readonly string[], owners: readonly string[]) {
+  const count = (id: string) => owners.filter((owner) => owner === id).length;
+  const rank = others.filter(
+    (id) => (count(id) - count(processId) || (id < processId ? 1 : -1)) > 0,
+  );
+  return Math.ceil((owners.length - rank.length) / (others.length + 1));
+}

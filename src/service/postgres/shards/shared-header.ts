@@ -1,0 +1,56 @@
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import { type Charts, registerChartVersion } from '../../actors/store/charts.ts';
+import { REQUIRE_FLUSH } from '../tables/lease.ts';
+import type { HeaderNotes } from '../tables/rows.ts';
+import type { Tables } from '../tables/schema.ts';
+import { listShards } from './layout.ts';
+
+/** Makes this process's machine version current. It retains only the versions in `used`, or all if that is omitted. */
+export function registerMachineVersion(
+  { machineVersion }: ActorStorage,
+  charts: Charts | undefined,
+  used: readonly number[] = Object.keys(charts?.all ?? {}).map(Number),
+): Charts {
+  // 0 stands for an actor without a version number.
+  const actors = used.map((chart) => (chart === 0 ? {} : { chart }));
+  return registerChartVersion(charts, machineVersion, actors);
+}
+
+/** Reads the machine's row and the header of each shard, in one snapshot. */
+export async function readShardNotes(tables: Tables) {
+  const { database, schema, machine, shard } = tables;
+  const names = listShards(tables, shard?.count).map(({ leaseName }) => leaseName);
+  const [own, ...shards] = await database.read<{ seq: string; header: string }>(
+    `SELECT seq, header FROM ${schema}.machines WHERE machine = ANY ($1) ORDER BY array_position($1, machine)`,
+    [[machine, ...names]],
+  );
+  const header = JSON.parse(own?.header as string) as { charts?: Charts };
+  return {
+    seq: own?.seq as string,
+    header,
+    notes: shards.map((row) => JSON.parse(row.header) as HeaderNotes),
+  };
+}
+
+/**
+ * Registers the machine version in the machine's row, so that all shards number the versions alike.
+ * Once every shard has checked its actors against this version, also discards the unused versions.
+ *
+ * A new owner clears its shard's `migratedTo` before it calls this, and every call advances the row's
+ * `seq`, so a version that an owner is about to use is never discarded.
+ */
+export async function registerSharedVersion(tables: Tables, storage: ActorStorage) {
+  const { database, schema, machine } = tables;
+  for (;;) {
+    const { seq, header, notes } = await readShardNotes(tables);
+    const isChecked = notes.every(({ migratedTo }) => migratedTo === storage.migrationKey);
+    const used = isChecked ? notes.flatMap(({ usedCharts = [] }) => usedCharts) : undefined;
+    const charts = registerMachineVersion(storage, header.charts, used);
+    const updated = await database.write(
+      `UPDATE ${schema}.machines SET seq = seq + 1, header = $3 WHERE machine = $1 AND seq = $2
+       RETURNING ${REQUIRE_FLUSH}`,
+      [machine, seq, JSON.stringify({ ...header, charts })],
+    );
+    if (updated.length > 0) return charts;
+  }
+}
