@@ -48,14 +48,15 @@ async function saveBackup(service: Served): Promise<string> {
 /**
  * The behavior that every back end provides.
  *
- * @param viaStandby whether the tests send their requests to a second process
+ * @param processCount the tests send their requests to the process that starts last
  */
-function defineConformanceTests(createStore: () => ServeOptions, viaStandby = false): void {
+function defineConformanceTests(createStore: () => ServeOptions, processCount = 1): void {
   let store: ServeOptions;
   beforeEach(() => void (store = createStore()));
   const open = async (options?: ServeOptions, module = accountModule) => {
     await closeAll();
-    if (viaStandby) await start({ ...store, ...options }, module);
+    for (let count = 1; count < processCount; count++)
+      await start({ ...store, ...options }, module);
     return start({ ...store, ...options }, module);
   };
   const openModule = (module: object): Promise<any> => open({}, module as never);
@@ -230,6 +231,9 @@ describeOnPostgres('actors in PostgreSQL', () => {
     defineConformanceTests(createStore);
   });
   describe('at a standby, without a cache', () => {
-    defineConformanceTests(() => ({ ...createStore(), cacheSize: 0 }), true);
+    defineConformanceTests(() => ({ ...createStore(), cacheSize: 0 }), 2);
+  });
+  describe('with four shards and three processes', () => {
+    defineConformanceTests(() => ({ ...createStore(), shards: 4 }), 3);
   });
 });

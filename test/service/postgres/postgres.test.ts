@@ -109,7 +109,10 @@ describeOnPostgres('the PostgreSQL back end', () => {
     const database = await Database.open(server.getUrl(), 'postgres');
     cleanups.push(() => database.close());
     await prepareSchema(database, schema);
-    const lease = new Lease({ database, schema, machine: 'account', processId }, 3000);
+    const lease = new Lease(
+      { database, schema, machine: 'account', leaseName: 'account', processId },
+      3000,
+    );
     await lease.register();
     return lease;
   }
