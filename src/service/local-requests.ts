@@ -61,8 +61,7 @@ export class LocalRequests {
           const text = `The node did not respond within ${timeoutMs} ms`;
           resolve({ type: 'error', code: errorCodes.timeout, text });
         }, timeoutMs);
-        // In Node.js 20, a spread followed by a new property takes about a microsecond longer.
-        const request = { src, dest: this.#nodeId, body: Object.assign({}, body, { msg_id: id }) };
+        const request = { src, dest: this.#nodeId, body: { ...body, msg_id: id } };
         this.#deliver(request, resolve);
       });
     } finally {
