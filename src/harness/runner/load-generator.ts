@@ -95,7 +95,7 @@ export class LoadGenerator {
           process,
           node: getNodeForProcess(process, this.#options),
           workload,
-          patienceMs: workload.patienceMs?.(this.#options.latency) ?? REPLY_TIMEOUT_MS,
+          replyTimeoutMs: workload.patienceMs?.(this.#options.latency) ?? REPLY_TIMEOUT_MS,
           record,
           createClient: () => clients.create(),
           nextProcess: (previous) => previous + workerCount,

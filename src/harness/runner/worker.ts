@@ -38,7 +38,7 @@ interface WorkerOptions {
   node: EndpointId;
   workload: Workload;
   /** The request timeout, in milliseconds. */
-  patienceMs: number;
+  replyTimeoutMs: number;
   /** Records the worker's invocations and completions in the history. */
   record: RecordEvent;
   createClient: () => WorkerClient;
@@ -100,11 +100,16 @@ export class Worker {
         return complete({ type: 'ok', value: step.value, ...this.#session.remark?.() });
       this.#assertReplySchema(step.value);
       requests.push(step.value.type);
-      this.#client.request(this.node, step.value, this.#options.patienceMs, (reply, replyError) => {
-        const failure = this.#classifyFailure(operation, reply, replyError);
-        if (failure) complete(failure);
-        else advance(steps.next(reply as Body));
-      });
+      this.#client.request(
+        this.node,
+        step.value,
+        this.#options.replyTimeoutMs,
+        (reply, replyError) => {
+          const failure = this.#classifyFailure(operation, reply, replyError);
+          if (failure) complete(failure);
+          else advance(steps.next(reply as Body));
+        },
+      );
     };
     advance(steps.next());
   }

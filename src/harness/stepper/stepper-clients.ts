@@ -74,7 +74,7 @@ export class StepperClients {
       process,
       node,
       workload,
-      patienceMs: Infinity,
+      replyTimeoutMs: Infinity,
       record: (event) => {
         const index = this.history.length;
         this.history.push({ index, time: index, ...event });

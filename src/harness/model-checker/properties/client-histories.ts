@@ -200,12 +200,12 @@ export class ClientHistories implements ClientModel {
       process: 0,
       node: 'n0',
       workload: this.#workload,
-      patienceMs: Infinity,
+      replyTimeoutMs: Infinity,
       record: ({ type, value, error }) => {
         if (type !== 'invoke') result.end = { type, value, ...(error !== undefined && { error }) };
       },
       createClient: () => ({
-        request: (_node, body, _patienceMs, settle) => {
+        request: (_node, body, _replyTimeoutMs, settle) => {
           const reply = remainingReplies.shift();
           if (reply) settle(reply);
           else result.request = body;

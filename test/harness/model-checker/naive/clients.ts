@@ -39,12 +39,12 @@ export class NaiveClients {
       process: 0,
       node: 'n0',
       workload: this.#workload,
-      patienceMs: Infinity,
+      replyTimeoutMs: Infinity,
       record: ({ type, value, error }) => {
         if (type !== 'invoke') done.end = { type, value, ...(error !== undefined && { error }) };
       },
       createClient: () => ({
-        request: (_node, body, _patienceMs, settle) => {
+        request: (_node, body, _replyTimeoutMs, settle) => {
           const reply = remaining.shift();
           if (reply) settle(reply);
           else done.request = body;
