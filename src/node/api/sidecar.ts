@@ -22,6 +22,8 @@ export interface SidecarNode {
    */
   ask(dest: EndpointId, body: Body, timeoutMs?: number): Promise<Body>;
   /** Sends a request to this node's own machine and resolves to the reply's body. */
+  requestMachine(body: Body): Promise<Body>;
+  /** @deprecated Use `requestMachine`. Services that earlier releases built call this. */
   askMachine(body: Body): Promise<Body>;
   log: Log;
 }

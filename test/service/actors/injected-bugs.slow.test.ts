@@ -33,9 +33,11 @@ const withModifiedState = (modify: (state: any) => object): NodeProgram => ({
 });
 
 /** Creates a node program whose requests to the actor store go through a wrapper. */
-const withStoreWrapper = (wrap: (node: SidecarNode) => SidecarNode['askMachine']): NodeProgram => ({
+const withStoreWrapper = (
+  wrap: (node: SidecarNode) => SidecarNode['requestMachine'],
+): NodeProgram => ({
   ...correctProgram,
-  startSidecar: (node) => startSidecar({ ...node, askMachine: wrap(node) }),
+  startSidecar: (node) => startSidecar({ ...node, requestMachine: wrap(node) }),
 });
 
 /**
@@ -62,7 +64,7 @@ const bugs: [bug: string, program: NodeProgram, finding: string, culprit: FaultK
   [
     'starts effects before the commit',
     withStoreWrapper((node) => async (body) => {
-      const reply = node.askMachine(body);
+      const reply = node.requestMachine(body);
       return body.type === 'keep' ? { type: 'keep_ok' } : reply;
     }),
     'lost',

@@ -91,7 +91,7 @@ export class RaftBackend implements Sidecar, ActorStore {
   }
 
   async commit(type: (typeof STORE_REQUEST_TYPES)[number], fields?: object): Promise<any> {
-    return unwrapReply(await this.#node.askMachine({ type, ...fields }));
+    return unwrapReply(await this.#node.requestMachine({ type, ...fields }));
   }
 
   list(after: string | undefined) {
