@@ -6,6 +6,7 @@ import { toKebabCase } from '../../src/node/runtime/options/option-variable.ts';
 import { defaultTunables } from '../../src/replication/raft/tunables.ts';
 import { actorsNode } from '../../src/service/actors/actors-node.ts';
 import actorStore from '../../src/service/actors/store/actors.ts';
+import { postgresOptions } from '../../src/service/postgres/options.ts';
 
 /**
  * Text that identifies one line of a page, followed by every number in that line. A string names a
@@ -62,6 +63,11 @@ const limits: Row[] = [
   ['Last-Event-ID', 'MAX_CHANGES', 'change-feed.ts:MAX_LENGTH'],
   ['Event size', 'delivery.ts:MAX_BYTES'],
   ['Chain of events', 'MAX_HOPS'],
+  ['Concurrent deliveries', 'outbox-dispatcher.ts:MAX_CONCURRENT_REQUESTS', 'SLOT_COUNT'],
+  ['Time to find one page', 'PAGE_TIMEOUT_MS'],
+  ['a refused commit', 'committer.ts:RETRY_TIMEOUT_MS'],
+  ['a backup waits', 'READER_TIMEOUT_MS'],
+  ['Distinct outcomes', 'plan.ts:MAX_GROUPS'],
   ['Rejection reason', 'MAX_REASON_LENGTH'],
   ['Undelivered events in', 'MAX_UNDELIVERED_IN_DETAILS'],
   ['Payloads in an', 'MAX_PAYLOAD_LENGTH'],
@@ -75,6 +81,15 @@ const configuration: Row[] = [
   ['| `--election-timeout`', getDefault('--election-timeout'), getMinimum('--election-timeout')],
   ['| `--leader-wait-timeout`', getDefault('--leader-wait-timeout')],
   ['| `--kept-entries`', getDefault('--kept-entries'), defaultTunables.retainedLength],
+  ['| `--shards`', postgresOptions.shards.maximum],
+  [
+    '| `--lease-timeout`',
+    postgresOptions.leaseTimeout.default,
+    postgresOptions.leaseTimeout.minimum,
+  ],
+  ['| `--stall-timeout`', postgresOptions.stallTimeout.default],
+  ['| `--cache-size`', postgresOptions.cacheSize.default],
+  ['| `--key-retention`', postgresOptions.keyRetention.default],
   ['| `--retention`', getDefault('--retention')],
   ['| `--history`', getDefault('--history'), getMinimum('--history')],
   ['| `--history-size`', getDefault('--history-size'), getMaximum('--history-size')],
@@ -144,5 +159,9 @@ describe.each([
 
 it('configuration.md lists every option of an actor service', () => {
   const page = readFileSync(join(root, 'docs/reference/configuration.md'), 'utf8');
-  expect([...options.keys()].filter((flag) => !page.includes(`| \`${flag}\``))).toEqual([]);
+  const flags = [
+    ...options.keys(),
+    ...Object.keys(postgresOptions).map((name) => `--${toKebabCase(name)}`),
+  ];
+  expect(flags.filter((flag) => !page.includes(`| \`${flag}\``))).toEqual([]);
 });
