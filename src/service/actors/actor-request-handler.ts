@@ -9,6 +9,7 @@ import type { DeliveryUpdates, HostEnvironment, PersistedChange } from './host/h
 import { OwnerSession, type ServiceSettings } from './owner-session.ts';
 import { buildSampleRequests, describeMachine } from './queries/describe-machine.ts';
 import { getErrorMessage } from './system/side-effects.ts';
+import { logHeapScans } from './values/error-classes.ts';
 
 /** Maximum time to wait for in-flight requests during a graceful shutdown. */
 const SHUTDOWN_GRACE_MS = 300;
@@ -64,7 +65,8 @@ export class ActorRequestHandler {
   readonly #backend: ActorBackend;
   /** IDs of recently forwarded messages, tracked because the network can duplicate a message. */
   readonly #forwardedIds = new Set<string>();
-  readonly #unregister: (() => void) | undefined;
+  /** What only one handler of a machine registers in this process. */
+  readonly #unregister: (() => void)[] = [];
   #reader: ActorReader | undefined;
   #session: OwnerSession | undefined;
   #remoteOwner: ActorOwner | undefined;
@@ -75,7 +77,8 @@ export class ActorRequestHandler {
     this.#settings = settings;
     this.#backend = backend;
     const { index = 0, route = this.#execute } = backend.shard ?? {};
-    if (index === 0) this.#unregister = settings.registry.add(settings.name, route);
+    if (index > 0) return;
+    this.#unregister.push(settings.registry.add(settings.name, route), logHeapScans(backend.log));
   }
 
   /** Present while this node is the owner. */
@@ -156,7 +159,7 @@ export class ActorRequestHandler {
 
   stop(): void {
     this.#hasStopped = true;
-    this.#unregister?.();
+    for (const unregister of this.#unregister) unregister();
     this.stopActors();
     this.#reader?.stop();
     void this.#settings.registry.close();
