@@ -5,6 +5,7 @@ import type { ActorProgram } from '../actors/actor-storage.ts';
 import type { BackupPage, BackupPages } from '../backup-pages.ts';
 import type { Backup } from '../backup.ts';
 import type { Query } from './connection/database.ts';
+import { IN_INDEX_ORDER } from './connection/statement.ts';
 import { ENGINE_VERSION } from './node-status.ts';
 import { readUnsharded } from './shards/merge-shards.ts';
 import { decodeState, getDataPrefix, KEY_MAPS } from './tables/rows.ts';
@@ -40,8 +41,7 @@ export function startBackup(
   signal.addEventListener('abort', onAbort);
   return new Promise((resolve, reject) => {
     const read = async (query: Query) => {
-      // With outdated statistics, the planner would sort the rest of a table for every page.
-      await query('SET LOCAL enable_sort = off; SET LOCAL jit = off');
+      await query(IN_INDEX_ORDER);
       const { header, entries } = await readUnsharded(tables, query);
       const { state, notes } = decodeState(storage, header, entries);
       // Both back ends use the same backup format: a Raft snapshot.

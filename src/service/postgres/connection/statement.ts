@@ -1,6 +1,9 @@
 /** How long a statement waits for a lock. */
 export const LOCK_TIMEOUT_MS = 500;
 
+/** Precedes a statement that reads one page by index. Without statistics, the planner would sort the whole table for each page. */
+export const IN_INDEX_ORDER = 'SET LOCAL enable_sort = off; SET LOCAL jit = off;';
+
 /** A value for a `$1` placeholder. An array becomes a `text[]`. */
 export type SqlValue = string | number | boolean | null | readonly string[];
 

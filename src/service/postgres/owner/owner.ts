@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { Log } from '../../../node/api/log.ts';
 import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
@@ -79,6 +80,7 @@ export class Owner implements ActorStore, ActorSource {
   constructor(options: OwnerOptions, takeover: Takeover) {
     const { tables, lease, handler, cacheBytes } = options;
     this.options = options;
+    setMaxListeners(0, this.signal); // Every background task listens while it sleeps.
     this.#takeover = takeover;
     this.#clock = new ActorClock(takeover, JSON.parse(takeover.header ?? '{}').clockOffset);
     this.counts = new ActorCounts(tables);

@@ -2,7 +2,7 @@ import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
 import type { ActorGroup } from '../../actors/queries/count-actors.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
-import type { SqlValue } from '../connection/statement.ts';
+import { IN_INDEX_ORDER, type SqlValue } from '../connection/statement.ts';
 import { listShards } from '../shards/layout.ts';
 import { parseData, toJsonb, toRowKey } from './rows.ts';
 import type { Tables } from './schema.ts';
@@ -42,7 +42,7 @@ export async function* scanActors(
   const scope = (conditions.isOwnShard && tables.shard?.condition) ?? 'true';
   for (;;) {
     const rows = await database.scan<{ id: string; data: string; found: number }>(
-      `SELECT id, data, found FROM (
+      `${filter === 'true' ? IN_INDEX_ORDER : ''} SELECT id, data, found FROM (
          SELECT *, count(*) OVER () AS found, sum(size) OVER (ORDER BY id) - size AS start FROM (
            SELECT id, data, octet_length(data) AS size FROM ${schema}.actors
            WHERE machine = $1 AND id > $2 AND ${scope} AND ${filter} ORDER BY id LIMIT ${pageSize}

@@ -1,4 +1,5 @@
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
+import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import {
   KEY_MAPS,
   KEYS_PER_GENERATION,
@@ -58,7 +59,7 @@ export async function* importKeys(
   while (erasedKeys.length > 0) yield await insert(erasedKeys.splice(0, PAGE_SIZE), 0);
   for (let after: string | undefined = ''; after !== undefined;) {
     const rows: { key: string; data: string }[] = await query(
-      `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND ${IS_KEY_ENTRY}
+      `${IN_INDEX_ORDER} SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND ${IS_KEY_ENTRY}
        ORDER BY key LIMIT ${PAGE_SIZE}`,
       [machine, after],
       BULK_TIMEOUT_MS,
@@ -109,7 +110,7 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
   const isOrphan = `(SELECT true FROM ${schema}.actors WHERE machine = $1 AND id = stored.id) IS NULL`;
   for (let after: string | null = ''; after !== null; yield) {
     const [page]: { last: string | null; erasable: string }[] = await database.scan(
-      `WITH page AS MATERIALIZED (
+      `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
          SELECT ctid AS row_id, key, data, orphaned_at, ${isOrphan} AS is_orphan FROM ${table} AS stored
          WHERE machine = $1 AND key > $2 AND ${tables.shard?.condition ?? 'true'} ORDER BY key LIMIT ${PAGE_SIZE}
        ), marked AS (

@@ -1,6 +1,7 @@
 import { getDeletionTime } from '../../actors/host/persisted-change.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
+import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import type { ActorPage } from './actor-table.ts';
 import { toJsonb, toWakeupRow } from './rows.ts';
 import type { Tables } from './schema.ts';
@@ -29,7 +30,7 @@ export async function* scanWakeups(
   type Row = { id: string; wake_at: number; original_id: string | null };
   for (let last: Omit<Row, 'original_id'> | undefined = { wake_at: 0.5 - token, id: '' }; last;) {
     const rows: Row[] = await database.read(
-      `SELECT id, wake_at, original_id FROM ${schema}.wakeups
+      `${IN_INDEX_ORDER} SELECT id, wake_at, original_id FROM ${schema}.wakeups
        WHERE machine = $1 AND (wake_at, id) > ($2, $3) AND wake_at <= $4
        ORDER BY wake_at, id LIMIT ${PAGE_SIZE}`,
       [leaseName, last.wake_at, last.id, until],
