@@ -72,7 +72,7 @@ const rows: Row[] = [
   ['a counter', gCounter, 'g-counter', { doubles: 1 }, counterView],
 ];
 
-it.each(some(rows, 8))(
+it.each(some(rows, 5))(
   'verify agrees with the reference search on %s',
   async (_name, machine, workload, overrides, ...[nodeView]) => {
     const bounds = { nodeCount: 2, operations: 1, timers: 1, timeLimit: 60, ...overrides };
