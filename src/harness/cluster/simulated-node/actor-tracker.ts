@@ -87,10 +87,9 @@ export class ActorTracker {
       const suffix =
         actor === root ? '' : ` of actor "${typeof src === 'string' ? src : actor.id}"`;
       // Arrays hide these parts from a view's `counts`, which can omit any object property.
-      const parts = Object.entries(snapshot).map(([name, part]) => [
-        name,
-        createScope(part, actor, name, suffix),
-      ]);
+      const parts = Object.entries(snapshot).flatMap(([name, part]) =>
+        part === undefined ? [] : [name, createScope(part, actor, name, suffix)],
+      );
       const logic = actor === root ? undefined : src;
       return [parts, settings, parent, createScope(logic, root, 'the logic', suffix)];
     };

@@ -112,7 +112,7 @@ class StateWriter {
   }
 
   #writeArray(items: readonly unknown[]): string {
-    const text = `[${this.#writeItems(items).join()}]`;
+    const text = `[${this.#writeItems(items)}]`;
     const keys = Object.keys(items);
     if (keys.length === items.length) return text;
     return text + this.#writeProperties(items, keys); // The array has holes or named properties.
@@ -127,7 +127,7 @@ class StateWriter {
     let contents = isClass ? '' : this.write(prototype);
     if (typeof toJSON === 'function') contents += this.write(toJSON.call(value));
     else if (hasPrivateFields) return this.#writeStandIn(value, 'opaque');
-    if (tag === 'Set' || tag === 'Map') contents += this.#join(this.#writeItems(value as []));
+    if (tag === 'Set' || tag === 'Map') contents += this.#writeItems(value as [], !!this.#rename);
     else if (tag === 'RegExp') contents += JSON.stringify(String(value));
     else if (tag === 'ArrayBuffer') contents += new Uint8Array(value as ArrayBuffer).join();
     else if (!HAS_ONLY_PROPERTIES.test(tag) && typeof toJSON !== 'function')
@@ -152,34 +152,39 @@ class StateWriter {
     return `${kind}(${this.write(this.#identify(value, kind))})`;
   }
 
-  #writeItems(items: Iterable<unknown>): string[] {
-    const parts: string[] = [];
+  /** @param isSorted Whether to ignore the order of the items, which renaming can change. */
+  #writeItems(items: Iterable<unknown>, isSorted = false): string {
+    const parts: string[] | undefined = isSorted ? [] : undefined;
+    let text = '';
+    let index = 0;
     try {
-      for (const item of items) parts.push(this.write(item));
+      for (const item of items) {
+        if (parts) parts.push(this.write(item));
+        else text += `${this.write(item)},`;
+        index++;
+      }
     } catch (error) {
-      throw prependPath(error, `[${parts.length}]`);
+      throw prependPath(error, `[${index}]`);
     }
-    return parts;
+    return parts ? parts.toSorted().join() : text;
   }
 
   #writeProperties(owner: object, keys: readonly (string | symbol)[]): string {
-    const parts: string[] = [];
+    const parts: string[] | undefined = this.#rename && [];
+    let text = '';
     for (const key of keys) {
       const name = String(key);
-      let value: unknown = Reflect.get(owner, key);
+      let value = (owner as Record<string | symbol, unknown>)[key];
       if (this.#replacer) value = this.#replacer(name, value, owner);
       try {
-        parts.push(`${this.write(key)}:${this.write(value)}`);
+        const entry = `${this.write(key)}:${this.write(value)},`;
+        if (parts) parts.push(entry);
+        else text += entry;
       } catch (error) {
         throw prependPath(error, /^[a-z_$][\w$]*$/i.test(name) ? `.${name}` : `[${quote(name)}]`);
       }
     }
-    return `{${this.#join(parts)}}`;
-  }
-
-  /** Joins the parts of a collection. Renaming can change their order, so renamed parts are sorted. */
-  #join(parts: string[]): string {
-    return (this.#rename ? parts.toSorted() : parts).join();
+    return `{${parts ? parts.toSorted().join('') : text}}`;
   }
 }
 
