@@ -66,7 +66,7 @@ export class CodeIdentities {
     const noun = typeof value === 'object' ? 'actor logic' : `a ${typeof value}`;
     throw new IncomparableValue(
       `${noun} that can't be told apart from others with the same source text. ` +
-        'Create it once, in the module or in the initial context, and store what varies as plain data',
+        'Put it in the initial context, and store what varies as plain data',
     );
   };
 }
