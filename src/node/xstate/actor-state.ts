@@ -22,7 +22,7 @@ export function isActorLogic(value: object): value is AnyActorLogic {
 
 /**
  * Returns whether an actor changes only when it receives an event, as machines and `fromTransition`
- * actors do. Promise, callback, and observable actors start work of their own.
+ * actors do. Promise, callback, and observable actors start background work.
  */
 export function isEventDriven(actor: AnyActorRef): boolean {
   const { logic } = actor as AnyActor;
@@ -45,7 +45,7 @@ export function readMachineSnapshot(value: object): Record<string, unknown> | un
   return {
     ...Object.fromEntries(Object.entries(value).filter(([key]) => !DERIVED_PROPERTIES.has(key))),
     historyValue: history.map(([id, nodes]) => [id, nodes.map((node) => node.id)]),
-    // A generated ID says nothing that the actor doesn't.
+    // A generated ID is omitted, because its counter only grows.
     children: Object.entries<AnyActorRef | undefined>(children).map(([id, child]) =>
       id === child?.sessionId ? child : [id, child],
     ),

@@ -12,7 +12,7 @@ const search =
   (nodeCount: number, isReduced: boolean) =>
     createChecker(node, workload, { ...bounds, nodeCount }, view, { isReduced });
 
-/** Each search has the default bounds, unless its name says otherwise. */
+/** Each search has the default bounds, except for those in its name. */
 export const searches = {
   'simple-gossip': search(simpleGossip, 'broadcast'),
   'ack-gossip': search(ackGossip, 'broadcast'),

@@ -131,11 +131,11 @@ describe('a value in the context', () => {
     ['context.held["a b"] is an instance of WeakMap', () => ({ 'a b': new WeakMap() }), () => 0],
     ['context.held is an instance of URLSearchParams', () => new URLSearchParams(), () => 0],
     ['context.held is a symbol', () => Symbol('fresh'), () => 0],
-  ])('is refused with its path if %s', async (message, wrap, read) => {
+  ])('is rejected with its path if %s', async (message, wrap, read) => {
     await expect(check(createCounter(wrap, read, Infinity))).rejects.toThrow(message);
   });
 
-  it('is not refused if the view omits it', async () => {
+  it('is not rejected if the view omits it', async () => {
     const node = createNode({ context: () => ({ cache: new WeakMap() }) });
     const result = await check(node, 1, (name, value) => (name === 'cache' ? undefined : value));
     expect(result.end).toBe('complete');
@@ -271,7 +271,7 @@ describe('a child actor', () => {
     ).toMatchObject({ problem: 'bad' });
   });
 
-  it('is named in a refusal', async () => {
+  it('is named in the error', async () => {
     const child = createMachine({ context: () => ({ seen: new WeakSet() }) });
     await expect(check(createNode({ entry: spawnChild(child, { id: 'cache' }) }))).rejects.toThrow(
       'context.seen of actor "cache" is an instance of WeakSet',
@@ -324,7 +324,7 @@ it('the number of records written to disk is part of the state', async () => {
 it.each<[string, object]>([
   ['starts a promise, callback', { invoke: { src: fromPromise(async () => {}) } }],
   ['starts a promise, callback', { invoke: { src: fromCallback(() => {}) } }],
-])('verify refuses a node that %s', async (message, config) => {
+])('verify rejects a node that %s', async (message, config) => {
   await expect(check(createNode(config))).rejects.toThrow(message);
 });
 

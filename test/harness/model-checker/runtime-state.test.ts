@@ -33,7 +33,7 @@ const unseenFields = {
     'NodeHost inboundRequests checkCollections inspection',
     'InboundRequests pending loggedWarnings nextScanAt',
   ],
-  'belongs to a sidecar, which the model checker refuses': [
+  'belongs to a sidecar, which the model checker rejects': [
     'NodeHost sidecar',
     'OutboundRequests timedOutIds',
   ],

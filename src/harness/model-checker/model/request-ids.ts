@@ -34,7 +34,7 @@ export function isRenumbered(id: unknown): id is number {
 
 const ID_PATTERN = new RegExp(`\\b${FIRST_PREFIX / PREFIX_COUNT}(\\d\\d)(?=\\d{6}\\b)`, 'g');
 
-/** Changes the destination of each ID in a text from node `n` to node `to[n]`. */
+/** Changes the destination of each ID in a string from node `n` to node `to[n]`. */
 export function permuteRequestIds(text: string, to: readonly number[]): string {
   return text.replaceAll(ID_PATTERN, (_, node: string) =>
     String(FIRST_PREFIX + (to[Number(node)] ?? Number(node))),

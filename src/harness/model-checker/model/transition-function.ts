@@ -172,7 +172,7 @@ export class TransitionFunction {
 
   /**
    * Returns a transition that may never occur, so it must not affect the verdict or the search mode.
-   * Returns `undefined` if the node would be refused, or if it uses a feature that the search
+   * Returns `undefined` if the node would be rejected, or if it uses a feature that the search
    * doesn't account for yet, such as the clock.
    */
   peekTransition(event: number, state: number): NodeTransition | undefined {

@@ -18,19 +18,19 @@ import { TakenTransitions } from './taken-transitions.ts';
  * is a step that the reduced search took. Both reach the same node states and client histories.
  */
 
-/** The answer for a message that can change its receiver, reach a client, or get varying replies. */
+/** The result for a message that can change its receiver, reach a client, or get varying replies. */
 const HAS_EFFECT = -1;
 
-/** Asks what a message does `now`, or what it does `again` after the node has handled one copy. */
-type Question = 'now' | 'again';
+/** What a message does `now`, or what it does `again` after the node has handled one copy. */
+type Query = 'now' | 'again';
 
-/** Answers questions about all future states of a node, and remembers what it assumed. */
+/** Evaluates queries about all future states of a node, and remembers what it assumed. */
 class NodeFutures {
   readonly #behavior: TransitionFunction;
   readonly #getSuccessors: (state: number) => Iterable<number>;
-  /** The answer for each state and message, plus one. */
-  #answers = { now: new PairCache(), again: new PairCache() };
-  #assumptions: [Question, state: number, message: number, replies: number][] = [];
+  /** The result for each state and message, plus one. */
+  #results = { now: new PairCache(), again: new PairCache() };
+  #assumptions: [Query, state: number, message: number, replies: number][] = [];
 
   constructor(behavior: TransitionFunction, getSuccessors: (state: number) => Iterable<number>) {
     this.#behavior = behavior;
@@ -41,46 +41,45 @@ class NodeFutures {
    * Returns the ID of a list of replies if, in every state from `state` on, the message changes
    * nothing and gets those replies. Otherwise returns `HAS_EFFECT`.
    */
-  getReplies(question: Question, state: number, message: number): number {
-    const answers = this.#answers[question];
-    const known = answers.get(state, message);
+  getReplies(query: Query, state: number, message: number): number {
+    const results = this.#results[query];
+    const known = results.get(state, message);
     if (known !== undefined) return known - 1;
-    const replies = this.#getRepliesIn(question, state, message);
+    const replies = this.#getRepliesIn(query, state, message);
     const reachable = new Set([state]);
     for (const current of reachable) {
-      const answer = answers.get(current, message);
-      const found =
-        answer === undefined ? this.#getRepliesIn(question, current, message) : answer - 1;
+      const result = results.get(current, message);
+      const found = result === undefined ? this.#getRepliesIn(query, current, message) : result - 1;
       if (found === HAS_EFFECT || found !== replies) {
-        answers.add(state, message, HAS_EFFECT + 1);
+        results.add(state, message, HAS_EFFECT + 1);
         return HAS_EFFECT;
       }
-      if (answer === undefined)
+      if (result === undefined)
         for (const next of this.#getSuccessors(current)) reachable.add(next);
     }
     // Validating this assumption also covers these states, because they stay reachable.
     for (const current of reachable)
-      if (answers.get(current, message) === undefined) answers.add(current, message, replies + 1);
-    this.#assumptions.push([question, state, message, replies]);
+      if (results.get(current, message) === undefined) results.add(current, message, replies + 1);
+    this.#assumptions.push([query, state, message, replies]);
     return replies;
   }
 
-  /** Asks every question again, and returns whether the answers are still the same. */
+  /** Evaluates every query again, and returns whether the results are still the same. */
   *validate(): Generator<void, boolean> {
     const assumptions = this.#assumptions;
     this.#assumptions = [];
-    this.#answers = { now: new PairCache(), again: new PairCache() };
-    for (const [question, state, message, replies] of assumptions) {
-      if (this.getReplies(question, state, message) !== replies) return false;
+    this.#results = { now: new PairCache(), again: new PairCache() };
+    for (const [query, state, message, replies] of assumptions) {
+      if (this.getReplies(query, state, message) !== replies) return false;
       yield;
     }
     return true;
   }
 
-  #getRepliesIn(question: Question, state: number, message: number): number {
+  #getRepliesIn(query: Query, state: number, message: number): number {
     const first = this.#behavior.peekTransition(message, state);
     if (!first) return HAS_EFFECT;
-    if (question === 'now')
+    if (query === 'now')
       return first.next === state && first.clientReplies.length === 0 ? first.sent : HAS_EFFECT;
     const replies = this.getReplies('now', first.next, message);
     if (replies === HAS_EFFECT) return HAS_EFFECT;
@@ -122,27 +121,27 @@ export class ObsoleteMessages {
   /** Returns the network without its obsolete messages. `cluster` starts with the node state IDs. */
   remove(network: number, cluster: Int32Array, canKill: boolean, canDrop: boolean): number {
     const futures = this.#futures[Number(canKill)]!;
-    const ask = (question: Question, message: number) =>
-      futures.getReplies(question, cluster[this.#behavior.getTargetNode(message)]!, message);
-    // Replies must get no replies of their own, so an endless exchange is never removed.
+    const getReplies = (query: Query, message: number) =>
+      futures.getReplies(query, cluster[this.#behavior.getTargetNode(message)]!, message);
+    // Replies must get no further replies, so an endless exchange is never removed.
     const areSilent = (replies: number, isCopy: (reply: number) => boolean) =>
       replies === 0 ||
       (replies !== HAS_EFFECT &&
         this.#behavior.sent
           .getTuple(replies)
-          .every((reply) => ask(isCopy(reply) ? 'again' : 'now', reply) === 0));
+          .every((reply) => getReplies(isCopy(reply) ? 'again' : 'now', reply) === 0));
     let rest = network;
     let messages = this.#networks.getMessages(network);
     const isInFlight = (message: number) => messages.includes(message);
     for (let position = messages.length - 1; position >= 0; position--) {
       const message = messages[position]!;
-      const replies = ask('now', message);
+      const replies = getReplies('now', message);
       if (!areSilent(replies, never)) {
         if (canDrop && this.#keepsDroppableSpares) continue;
         // Identical messages are adjacent.
         const isSpare =
           messages[position - 1] === message
-            ? areSilent(ask('again', message), always)
+            ? areSilent(getReplies('again', message), always)
             : areSilent(replies, isInFlight);
         if (!isSpare) continue;
         this.hasRemovedDroppableSpare ||= canDrop;
