@@ -85,7 +85,7 @@ const checkedRows = [
   ]),
 ];
 
-it.each(checkedRows.slice(0, runs(3, Infinity)))(
+it.each(checkedRows.slice(0, runs(2, Infinity)))(
   'verify saves a test and prints a replay command for the bug in: $name',
   async (row) => {
     const project = writeProject(row, true);
