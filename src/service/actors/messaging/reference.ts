@@ -6,6 +6,7 @@ import type {
   EventObject,
   Snapshot,
 } from 'xstate';
+import { hasActorMembers } from '../../../node/xstate/actor-internals.ts';
 import { createNoopActorRef } from '../../../node/xstate/internals.ts';
 
 /**
@@ -55,7 +56,7 @@ const isNonEmptyString = (value: unknown) => typeof value === 'string' && value 
  * such as an XState actor.
  */
 export function parseActorReference(target: unknown): Reference | undefined {
-  if (typeof target !== 'object' || target === null || '_parent' in target) return undefined;
+  if (typeof target !== 'object' || target === null || hasActorMembers(target)) return undefined;
   const { machine, id, sessionId } = target as Partial<Reference>;
   if (!isNonEmptyString(machine) || !isNonEmptyString(id)) return undefined;
   if (sessionId !== undefined && !isNonEmptyString(sessionId)) return undefined;
