@@ -20,18 +20,18 @@ async function listen(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-type Answer = (response: ServerResponse) => void;
+type Responder = (response: ServerResponse) => void;
 
 const page =
-  (status: number, text = '<html>'): Answer =>
+  (status: number, text = '<html>'): Responder =>
   (response) =>
     response.writeHead(status).end(text);
 const reply = (status: number, code: number) =>
   page(status, JSON.stringify({ type: 'error', code, text: 'no' }));
 const success = page(200, '{"type":"acquire_ok"}');
 
-/** What a client can receive after the service has applied its request. */
-const ambiguous: Record<string, Answer> = {
+/** Responses that a client can receive after the service has applied its request. */
+const ambiguous: Record<string, Responder> = {
   ...Object.fromEntries([200, 408, 429, 499, 500, 502, 503, 504].map((code) => [code, page(code)])),
   'a JSON page': page(200, '{"status":"ok"}'),
   'a JSON error': page(502, '{"type":"error","message":"upstream"}'),
@@ -40,23 +40,23 @@ const ambiguous: Record<string, Answer> = {
   'a timeout reply': reply(504, 0),
 };
 
-/** Answers that rule out an effect of that attempt, but not of an earlier attempt. */
-const refusals: Record<string, Answer> = {
+/** Responses that rule out an effect of that attempt, but not of an earlier attempt. */
+const rejections: Record<string, Responder> = {
   ...Object.fromEntries([401, 403, 404, 413].map((code) => [code, page(code)])),
   'an invalid token': reply(401, 12),
   'an unknown request type': reply(404, 10),
   'an unavailable node': reply(503, 11),
 };
 
-/** Starts a node that gives each answer once and then repeats the last one. */
-async function startNode(answers: Answer[], engine = 3) {
+/** Starts a node that gives each response once and then repeats the last one. */
+async function startNode(responders: Responder[], engine = 3) {
   const requests: { id: string; body: object }[] = [];
   const address = await listen(async (request, response) => {
     const service = { appliedIndex: 1, versions: { engine } };
     if (request.url === '/status') return void response.end(JSON.stringify({ service }));
     const id = `${request.headers['maelstate-client']} ${request.headers['maelstate-request']}`;
     const count = requests.push({ id, body: JSON.parse(await readText(request)) });
-    (answers[count - 1] ?? answers.at(-1))?.(response);
+    (responders[count - 1] ?? responders.at(-1))?.(response);
   });
   return { address, requests };
 }
@@ -64,9 +64,9 @@ async function startNode(answers: Answer[], engine = 3) {
 const lock = { lock: 'a', owner: 'ann' };
 
 /** Sends one write through each kind of client, and returns `isDefinite` of each error. */
-async function getVerdicts(...answers: Answer[]): Promise<unknown[]> {
+async function getVerdicts(...responders: Responder[]): Promise<unknown[]> {
   const connectTo = async (engine?: number) => ({
-    address: (await startNode(answers, engine)).address,
+    address: (await startNode(responders, engine)).address,
     timeoutMs: 30_000,
     totalTimeoutMs: 100,
   });
@@ -79,19 +79,22 @@ async function getVerdicts(...answers: Answer[]): Promise<unknown[]> {
 }
 
 test.each(Object.keys(ambiguous))(
-  'no refusal of a retry makes the outcome definite after %s',
+  'no rejection of a retry makes the outcome definite after %s',
   async (name) => {
-    const first = ambiguous[name] as Answer;
+    const first = ambiguous[name] as Responder;
     const verdicts = await Promise.all(
-      [first, ...Object.values(refusals)].map((later) => getVerdicts(first, later)),
+      [first, ...Object.values(rejections)].map((later) => getVerdicts(first, later)),
     );
     expect(new Set(verdicts.flat())).toEqual(new Set([false]));
   },
 );
 
-test.each(Object.keys(refusals))('the outcome is definite if every answer is %s', async (name) => {
-  expect(await getVerdicts(refusals[name] as Answer)).toEqual([true, true, true]);
-});
+test.each(Object.keys(rejections))(
+  'the outcome is definite if every response is %s',
+  async (name) => {
+    expect(await getVerdicts(rejections[name] as Responder)).toEqual([true, true, true]);
+  },
+);
 
 test("the outcome is definite if the service rejects a retry by the request's own rules", async () => {
   const { address } = await startNode([page(502), reply(409, 22)]);
@@ -121,7 +124,7 @@ const getClosedAddress = async () => `http://127.0.0.1:${await findFreePort()}`;
 
 test('the client passes over failing addresses with one request ID, and stays at the working one', async () => {
   const nodes = await Promise.all(
-    [() => {}, page(502), reply(503, 11), success].map((answer) => startNode([answer])),
+    [() => {}, page(502), reply(503, 11), success].map((respond) => startNode([respond])),
   );
   const address = [await getClosedAddress(), ...nodes.map((node) => node.address)];
   const client = await connect(locks, { address, timeoutMs: 1000, totalTimeoutMs: 60_000 });
@@ -139,7 +142,7 @@ test('concurrent requests that fail at one address all move to the next address'
   expect(nodes.map(({ requests }) => requests.length)).toEqual([2, 2, 0]);
 });
 
-test('the outcome is definite if every address refuses the connection', async () => {
+test('the outcome is definite if every address rejects the connection', async () => {
   const address = [await getClosedAddress(), await getClosedAddress()];
   const carts = await connect('cart', { address, totalTimeoutMs: 100 });
   await expect(carts.send('42', { type: 'pay' })).rejects.toMatchObject({ isDefinite: true });

@@ -2,7 +2,7 @@ import type { AnyStateMachine } from 'xstate';
 import type { PersistedChange } from '../host/host-environment.ts';
 import { pack, unpack } from '../serialization.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
-import { maskErrorsIn } from './mask-errors.ts';
+import { maskNestedErrors } from './mask-errors.ts';
 import { redactProperties, redactSerializedActor } from './redact.ts';
 
 /** Serializes one change of an actor as a history record. */
@@ -19,7 +19,7 @@ export function createHistoryEncoder(
 ): HistoryEncoder {
   const redacts = redactedNames.length > 0;
   const redact = <T>(value: T) =>
-    redactProperties(maskErrorsIn(value, redactedNames), redactedNames);
+    redactProperties(maskNestedErrors(value, redactedNames), redactedNames);
   return ({ version, beganAt, changedAt, text }, { happened, emitted, from, sent }) => {
     const events = sent?.map(({ key, to, event }) => ({
       key,

@@ -53,17 +53,17 @@ export function maskRecordedErrors(text: string, names: readonly string[] = []):
   maskSnapshot(stored.snapshot);
   for (const { snapshot } of stored.ended?.values() ?? []) maskSnapshot(snapshot);
   for (const task of stored.tasks ?? []) {
-    task.args.event = masker.maskErrorsIn(task.args.event);
-    task.params &&= masker.maskErrorsIn(task.params);
+    task.args.event = masker.maskNestedErrors(task.args.event);
+    task.params &&= masker.maskNestedErrors(task.params);
   }
-  stored.events &&= stored.events.map((event) => masker.maskErrorsIn(event));
+  stored.events &&= stored.events.map((event) => masker.maskNestedErrors(event));
   if (masker.count === 0) return text;
   return isJson ? text.slice(0, jsonStart) + JSON.stringify(stored) : packWithReferences(stored);
 }
 
 /** Returns a value in which the errors are replaced with masked copies. */
-export const maskErrorsIn = <T>(value: T, names: readonly string[]): T =>
-  new ErrorMasker(names).maskErrorsIn(value) as T;
+export const maskNestedErrors = <T>(value: T, names: readonly string[]): T =>
+  new ErrorMasker(names).maskNestedErrors(value) as T;
 
 function unpackWithReferences(text: string): StoredValue {
   // In a cycle, `devalue` revives the same payload several times.
@@ -97,7 +97,7 @@ class ErrorMasker {
   }
 
   /** Returns `value` itself if it holds nothing to mask. */
-  maskErrorsIn(value: unknown): unknown {
+  maskNestedErrors(value: unknown): unknown {
     const { count } = this;
     const copies = new Map<unknown, unknown>();
     const visit = (part: unknown): unknown => {

@@ -26,10 +26,12 @@ export type ResponseCheck = (response: {
 }) => void;
 
 /**
- * Statuses with which a proxy or the host application refuses a request without forwarding it. Any
+ * Statuses with which a proxy or the host application rejects a request without forwarding it. Any
  * other response can follow a request that the service has already applied.
  */
-const REFUSALS = new Set([301, 302, 307, 308, 400, 401, 403, 404, 405, 407, 413, 414, 415, 431]);
+const REJECTION_STATUSES = new Set([
+  301, 302, 307, 308, 400, 401, 403, 404, 405, 407, 413, 414, 415, 431,
+]);
 
 /**
  * Creates an HTTP transport. It uses one address until an attempt fails, and then the next address.
@@ -144,12 +146,12 @@ function createEndpoint(
     checkResponse?.({ url, requestType: path, status, body });
     if (body) return body;
     const details = `${url} returned HTTP ${status} with a body that is not a maelstate response: ${text.slice(0, 80).trim()}`;
-    const isRefusal = REFUSALS.has(status);
-    if (status >= 400 && !isRefusal) throw new RpcError('timeout', details);
+    const isRejection = REJECTION_STATUSES.has(status);
+    if (status >= 400 && !isRejection) throw new RpcError('timeout', details);
     const advice = getAuthAdvice(status);
     if (advice === undefined) throw new RpcError('not-supported', details);
     const error = new RpcError('malformed-request', `${advice}. ${details}`);
-    throw isRefusal ? error : markAsIndefinite(error);
+    throw isRejection ? error : markAsIndefinite(error);
   };
 }
 

@@ -95,7 +95,7 @@ test('an event stays pending if the address belongs to the service of another ma
 });
 
 test.each([{}, { taken: true }, { refused: 'no' }])(
-  'an event arrives although a proxy answers one delivery with receive_ok and %j',
+  'an event arrives although a proxy responds to one delivery with receive_ok and %j',
   async (fields) => {
     let requests = 0;
     const { senders, relay, received } = await startWithProxy((_, forward) =>
