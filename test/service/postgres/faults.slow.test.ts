@@ -1,217 +1,139 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { randomInt, randomUUID } from 'node:crypto';
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { afterAll, expect, test } from '@jest/globals';
-import { findFreePort } from '../../support/free-port.ts';
-import { eventually } from '../../support/postgres/account.ts';
+import { expect, test } from '@jest/globals';
+import {
+  CURRENT_RELEASE,
+  Deployment,
+  isAlive,
+  POOL_SIZE,
+} from '../../support/postgres/bank/deployment.ts';
+import {
+  expectReadiness,
+  type Fault,
+  faults,
+  findOwner,
+  INSTALL_DISK,
+  type Scene,
+} from '../../support/postgres/bank/faults.ts';
+import { createPicker, WITNESS, Workload } from '../../support/postgres/bank/workload.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
-import { PostgresServer } from '../../support/postgres/postgres-server.ts';
+import { isPgBouncerInstalled } from '../../support/postgres/pgbouncer.ts';
+import { isThorough, runs } from '../../support/runs.ts';
 
-const KILLS = 50;
-const STOCK = 200;
-const MACHINES = ['account', 'order', 'warehouse', 'shipment'];
+/*
+ * Environment variables change the run:
+ * - SEED selects the order and the details of the faults. Timing still varies.
+ * - FAULTS is a comma-separated list of the faults to inject, and ROUNDS repeats them.
+ * - PROCESSES is the number of processes, at least 2.
+ * - SERVICE_OPTIONS holds additional options for `serve()` as JSON.
+ * - RELEASE is the directory of another built release to test.
+ */
+const { SEED = '1', FAULTS, ROUNDS = runs(1, 3), PROCESSES = '2' } = process.env;
+const { SERVICE_OPTIONS = '{}', RELEASE = CURRENT_RELEASE } = process.env;
 
-const root = join(import.meta.dirname, '../../..');
-const servers: PostgresServer[] = [];
-const ports: number[] = [];
-const children: ChildProcess[] = [];
-const sockets = new Set<Socket>();
-let primary: PostgresServer;
-let serverLog = '';
-const ending = new AbortController();
+/** The documented number of connections per process and machine. */
+const MAX_CONNECTIONS = 4;
 
-/** Forwards connections to the current primary, like the endpoint of a managed database. */
-const endpoint = createServer({ noDelay: true }, (client) => {
-  const upstream = connect({ port: primary.port, host: '127.0.0.1', noDelay: true });
-  sockets.add(client);
-  client.pipe(upstream).pipe(client);
-  client.on('error', () => {}).on('close', () => (sockets.delete(client), upstream.destroy()));
-  upstream.on('error', () => {}).on('close', () => client.destroy());
-});
-
-function startProcess(index: number): void {
-  const file = join(root, 'test/support/postgres/market-process.ts');
-  const url = primary.getUrl(undefined, (endpoint.address() as AddressInfo).port);
-  const child = spawn(process.execPath, ['--import', join(root, 'dist/typescript.js'), file], {
-    env: { ...process.env, PORT: String(ports[index]), DATABASE_URL: url },
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  child.stderr.on('data', (chunk) => (serverLog += `[${child.pid}] ${chunk}`));
-  children[index] = child;
-}
-
-/** Waits until a running process holds the machine's lease, and returns that process. */
-async function findOwner(machine: string): Promise<ChildProcess> {
-  let child: ChildProcess | undefined;
-  await eventually(async () => {
-    const query = 'SELECT owner FROM maelstate.machines WHERE machine = $1 AND lease_until > now()';
-    const [row] = await primary.query(query, [machine]);
-    child = children.find(({ pid }) => String(pid) === row?.['owner'].split('-').at(-2));
-    if (!child) throw new Error(`No process owns "${machine}":\n${serverLog.slice(-5000)}`);
-  });
-  return child as ChildProcess;
-}
-
-/** Sends a request to a random process. The status is 0 if there is no response. */
-async function request(method: string, path: string, body?: object, key?: string) {
-  try {
-    const response = await fetch(`http://127.0.0.1:${ports[randomInt(ports.length)]}${path}`, {
-      method,
-      headers: key === undefined ? {} : { 'idempotency-key': key },
-      signal: AbortSignal.timeout(6000),
-      ...(body && { body: JSON.stringify(body) }),
-    });
-    return { status: response.status, body: (await response.json()) as any };
-  } catch {
-    return { status: 0, body: undefined };
+/**
+ * Records each time that the server has more sessions than the processes may open. A session
+ * outlives its client briefly, so an excess counts only if it lasts for three seconds.
+ */
+async function watchConnections(deployment: Deployment, usesPgBouncer: boolean, found: object[]) {
+  const ended = new AbortController();
+  deployment.cleanups.push(() => ended.abort());
+  // PgBouncer keeps idle sessions that belong to no process.
+  const query = `SELECT state, wait_event, left(query, 60) AS query FROM pg_stat_activity
+    WHERE usename = 'app' AND backend_type = 'client backend' ${usesPgBouncer ? `AND state <> 'idle'` : ''}`;
+  for (let streak = 0; !ended.signal.aborted; await delay(500)) {
+    const sessions = await deployment.primary.query(query).catch(() => []);
+    const limit = deployment.processes
+      .map(({ build }) => (build.entry === 'pool' ? POOL_SIZE : MAX_CONNECTIONS))
+      .reduce((sum, count) => sum + count, 0);
+    streak = sessions.length > limit ? streak + 1 : 0;
+    if (streak === 7) found.push({ limit, sessions });
   }
 }
 
-/** Repeats a request with one idempotency key until it is acknowledged. */
-async function requestUntilAcknowledged(method: string, path: string, body?: object) {
-  for (const key = randomUUID(); !ending.signal.aborted; await delay(100)) {
-    const response = await request(method, path, body, method === 'GET' ? undefined : key);
-    if (response.status === 200) return response.body;
-  }
-  return undefined;
+/** At the smallest size, the two routes divide the faults, except the faults that leave a session waiting on the server. */
+function listFaults(usesPgBouncer: boolean): string[] {
+  const isSelected = (name: string, index: number) =>
+    isThorough ||
+    !isPgBouncerInstalled ||
+    ['index build', 'cut before Sync'].includes(name) ||
+    (index + Number(SEED)) % 2 === Number(usesPgBouncer);
+  return FAULTS?.split(',') ?? Object.keys(faults).filter(isSelected);
 }
 
-const readActors = (machine: string) =>
-  primary.query('SELECT id, value, context FROM maelstate.actors WHERE machine = $1', [machine]);
+/** Injects a fault and checks the recovery. */
+async function inject(scene: Scene, { entry, run }: Fault): Promise<void> {
+  const { deployment, workload } = scene;
+  const expectRecovery = async () => {
+    for (const target of deployment.processes) await deployment.waitUntilReady(target);
+    await workload.expectProgress();
+    await expectReadiness(scene, true);
+    await findOwner(scene);
+  };
+  if (entry && deployment.processes.some(({ build }) => build.entry !== entry)) {
+    await deployment.roll({ entry });
+    await expectRecovery();
+  }
+  const countStarts = () => deployment.getJobStarts(WITNESS).length;
+  const startsBefore = countStarts();
+  const maxRestarts = await run(scene);
+  deployment.note('the cause is gone');
+  await expectRecovery();
+  expect(countStarts() - startsBefore).toBeLessThanOrEqual(maxRestarts);
+  expect(deployment.processes.filter((one) => !isAlive(one))).toEqual([]);
+}
 
-describeOnPostgres('three processes on PostgreSQL', () => {
-  afterAll(async () => {
-    ending.abort();
-    for (const child of children) child.kill('SIGKILL');
-    endpoint.close();
-    for (const server of servers) await server.stop();
-  });
-
-  test(`neither lose nor duplicate events through ${KILLS} kills, pauses, and database failures`, async () => {
-    servers.push((primary = await PostgresServer.start()));
-    const replica = await primary.startSynchronousReplica();
-    servers.push(replica);
-    await once(endpoint.listen(0, '127.0.0.1'), 'listening');
-    for (let index = 0; index < 3; index++) {
-      ports.push(await findFreePort());
-      startProcess(index);
+async function runFaults(deployment: Deployment, usesPgBouncer: boolean): Promise<void> {
+  const seed = 2 * Number(SEED) + Number(usesPgBouncer);
+  await deployment.start(
+    { release: RELEASE, version: 1, entry: 'url' },
+    { processes: Number(PROCESSES), usesPgBouncer, serviceOptions: JSON.parse(SERVICE_OPTIONS) },
+  );
+  await deployment.primary.query(INSTALL_DISK);
+  const workload = new Workload(deployment, seed);
+  const scene: Scene = {
+    deployment,
+    workload,
+    pick: createPicker(seed),
+  };
+  await workload.start();
+  await findOwner(scene);
+  const excessConnections: object[] = [];
+  void watchConnections(deployment, usesPgBouncer, excessConnections);
+  for (let round = 0; round < Number(ROUNDS); round++) {
+    for (const remaining = listFaults(usesPgBouncer); remaining.length > 0;) {
+      const name = scene.pick(remaining);
+      remaining.splice(remaining.indexOf(name), 1);
+      const fault = faults[name];
+      if (!fault) throw new Error(`Unknown fault "${name}". Valid: ${Object.keys(faults).join()}`);
+      deployment.note(`FAULT: ${name}`);
+      await inject(scene, fault);
+      expect(excessConnections).toEqual([]);
     }
-    await requestUntilAcknowledged('PUT', '/warehouse/berlin', { stock: STOCK });
-    await requestUntilAcknowledged('PUT', '/warehouse/lima', { stock: 1e6 });
-    await requestUntilAcknowledged('PUT', '/account/unkeyed');
+  }
+  await workload.expectBalances();
+  expect(new Set(deployment.getJobStarts(WITNESS)).size).toBe(1);
+}
 
-    // The ledger counts only what the clients were told.
-    const ledger = { orders: 0, deposits: 0, transfers: 0, unkeyed: 0, unknown: 0 };
-    const wrongBalances: object[] = [];
-    const loading = new AbortController();
-    const repeat = async (pauseMs: number, step: () => Promise<void>) => {
-      for (; !loading.signal.aborted && !ending.signal.aborted; await delay(pauseMs)) await step();
-    };
-    const clients = [
-      repeat(100, async () => {
-        const city = ledger.orders % 4 === 0 ? 'lima' : 'berlin';
-        await requestUntilAcknowledged('POST', `/order/${ledger.orders}`, { type: 'buy', city });
-        ledger.orders++;
-      }),
-      repeat(10, async () => {
-        await requestUntilAcknowledged('POST', '/account/keyed', { type: 'deposit' });
-        const expected = ++ledger.deposits;
-        const balance = (await requestUntilAcknowledged('GET', '/account/keyed'))?.context.balance;
-        if (balance !== expected) wrongBalances.push({ expected, balance });
-      }),
-      repeat(20, async () => {
-        await requestUntilAcknowledged('POST', '/account/payer', { type: 'transfer', to: 'payee' });
-        ledger.transfers++;
-      }),
-      repeat(20, async () => {
-        // Status 503 guarantees that the event was not applied.
-        const { status } = await request('POST', '/account/unkeyed', { type: 'deposit' });
-        if (status === 200) ledger.unkeyed++;
-        else if (status !== 503) ledger.unknown++;
-      }),
-    ];
-    const waitForProgress = async () => {
-      const { deposits } = ledger;
-      await eventually(async () => expect(ledger.deposits).toBeGreaterThan(deposits + 1));
-    };
-
-    const pauseOwner = async () => {
-      const owner = await findOwner('account');
-      owner.kill('SIGSTOP');
-      await eventually(async () => expect((await findOwner('account')).pid).not.toBe(owner.pid));
-      await waitForProgress();
-      owner.kill('SIGCONT');
-    };
-    const dropConnections = async () => {
-      expect(sockets.size).toBeGreaterThan(0);
-      for (let round = 0; round < 10; round++, await delay(randomInt(400))) {
-        for (const socket of sockets) socket.resetAndDestroy();
+describeOnPostgres('a service on PostgreSQL', () => {
+  test.concurrent.each(isPgBouncerInstalled ? ['directly', 'through PgBouncer'] : ['directly'])(
+    'keeps working and conserves money through random faults when it connects %s',
+    async (route) => {
+      const deployment = new Deployment();
+      const name = `faults-${route.replace(' ', '-')}`;
+      try {
+        await runFaults(deployment, route !== 'directly');
+      } catch (error) {
+        const injected = deployment.log.match(/(?<=FAULT: ).*/g)?.join(', ');
+        const text = `SEED=${SEED} failed after: ${injected}\nEnd of store/postgres-${name}.log:\n${deployment.log.slice(-1500)}`;
+        throw new Error(text, { cause: error });
+      } finally {
+        await deployment.stop(name);
       }
-    };
-    const restart = (server: PostgresServer, downtimeMs: number) => async () => {
-      await server.crash();
-      await delay(downtimeMs);
-      await server.resume();
-    };
-    const promoteReplica = async () => {
-      await primary.crash();
-      expect(await replica.query('SELECT pg_promote()')).toEqual([{ pg_promote: true }]);
-      primary = replica;
-    };
-    // One of these faults follows every fifth kill.
-    const faults = [
-      pauseOwner,
-      dropConnections,
-      restart(primary, 0),
-      restart(replica, 8000),
-      restart(primary, 5000),
-      promoteReplica,
-      pauseOwner,
-      dropConnections,
-      restart(replica, 0),
-    ];
-    for (let kill = 1; kill <= KILLS; kill++) {
-      const owner = await findOwner(MACHINES[kill % MACHINES.length] as string);
-      await delay(randomInt(300));
-      owner.kill('SIGKILL');
-      await once(owner, 'exit');
-      startProcess(children.indexOf(owner));
-      await waitForProgress();
-      if (kill % 5 !== 0) continue;
-      await faults.shift()?.();
-      await waitForProgress();
-    }
-    loading.abort();
-    await Promise.all(clients);
-
-    const getBalance = async (id: string) =>
-      (await requestUntilAcknowledged('GET', `/account/${id}`)).context.balance;
-    await eventually(async () => {
-      const values = new Set((await readActors('order')).map(({ value }) => value));
-      expect([...values].filter((value) => !['delivered', 'soldOut'].includes(value))).toEqual([]);
-      expect((await requestUntilAcknowledged('GET', '/account/payer')).undelivered).toBeUndefined();
-    });
-    expect(wrongBalances).toEqual([]);
-    expect(await getBalance('payee')).toBe(ledger.transfers);
-    expect(await getBalance('unkeyed')).toBeGreaterThanOrEqual(ledger.unkeyed);
-    expect(await getBalance('unkeyed')).toBeLessThanOrEqual(ledger.unkeyed + ledger.unknown);
-
-    const orders = await readActors('order');
-    const delivered = orders.flatMap(({ id, value }) => (value === 'delivered' ? [id] : []));
-    const warehouses = await readActors('warehouse');
-    const limaOrders = Math.ceil(ledger.orders / 4);
-    expect(orders).toHaveLength(ledger.orders);
-    expect(delivered).toHaveLength(limaOrders + Math.min(STOCK, ledger.orders - limaOrders));
-    expect(warehouses.flatMap(({ context }) => context.collected).toSorted()).toEqual(
-      delivered.toSorted(),
-    );
-    expect(warehouses.flatMap(({ context }) => context.reserved)).toEqual([]);
-    expect(await readActors('shipment')).toHaveLength(delivered.length);
-    expect(children.map(({ exitCode }) => exitCode)).toEqual([null, null, null]);
-    expect(serverLog).not.toContain('app-secret');
-    process.stderr.write(`Ledger: ${JSON.stringify(ledger)}\n`);
-  }, 1_800_000);
+      expect(deployment.log).not.toContain('app-secret');
+    },
+    Number(ROUNDS) * 900_000,
+  );
 });

@@ -22,7 +22,8 @@ const binaries = [
 
 export const isPostgresInstalled = binaries !== undefined;
 
-const getProgram = (name: string) => join(binaries as string, name);
+/** Returns the path of a PostgreSQL program, such as `pg_dump`. */
+export const getProgram = (name: string) => join(binaries as string, name);
 
 /** PostgreSQL refuses to run as root. */
 function getUnprivilegedUser(): { uid: number; gid: number } | undefined {
@@ -32,9 +33,19 @@ function getUnprivilegedUser(): { uid: number; gid: number } | undefined {
   return { uid: getId('-u'), gid: getId('-g') };
 }
 
+/** Creates a temporary directory for a server, and returns the options with which to spawn the server. */
+export function createServerDirectory(root = TEMPORARY_ROOT) {
+  const cwd = mkdtempSync(join(root, 'postgres-'));
+  const user = getUnprivilegedUser();
+  if (user) chownSync(cwd, user.uid, user.gid);
+  return { cwd, ...user };
+}
+
 /** A temporary PostgreSQL server on a free loopback port. It requires passwords. */
 export class PostgresServer {
   readonly port: number;
+  /** The end of the server's log. */
+  log = '';
   readonly #fsync: boolean;
   readonly #directory: string;
   readonly #spawnOptions: { cwd: string; uid?: number; gid?: number };
@@ -43,10 +54,8 @@ export class PostgresServer {
   private constructor(port: number, fsync: boolean, root: string) {
     this.port = port;
     this.#fsync = fsync;
-    this.#directory = mkdtempSync(join(root, 'postgres-'));
-    const user = getUnprivilegedUser();
-    if (user) chownSync(this.#directory, user.uid, user.gid);
-    this.#spawnOptions = { cwd: this.#directory, ...user };
+    this.#spawnOptions = createServerDirectory(root);
+    this.#directory = this.#spawnOptions.cwd;
   }
 
   /** `root` is the directory in which the server's directory is created. */
@@ -66,8 +75,8 @@ export class PostgresServer {
     return `postgres://${credentials}@127.0.0.1:${port}/postgres`;
   }
 
-  /** Runs a statement as the superuser. */
-  async query(text: string, values?: unknown[]): Promise<Record<string, any>[]> {
+  /** Opens a session as the superuser. The caller must end it. */
+  async connect(): Promise<pg.Client> {
     const client = new pg.Client({
       host: this.#directory,
       port: this.port,
@@ -76,6 +85,12 @@ export class PostgresServer {
     });
     client.on('error', () => {});
     await client.connect();
+    return client;
+  }
+
+  /** Runs a statement as the superuser. */
+  async query(text: string, values?: unknown[]): Promise<Record<string, any>[]> {
+    const client = await this.connect();
     try {
       return (await client.query(text, values)).rows;
     } finally {
@@ -90,7 +105,7 @@ export class PostgresServer {
     const options = '-D data --write-recovery-conf --checkpoint=fast --no-sync'.split(' ');
     await replica.#run(getProgram('pg_basebackup'), [...source, ...options]);
     await replica.resume();
-    await this.#configure('synchronous_standby_names', '*');
+    await this.configure('synchronous_standby_names', '*');
     const synchronous = `SELECT FROM pg_stat_replication WHERE sync_state = 'sync'`;
     while ((await this.query(synchronous)).length === 0) await delay(50);
     return replica;
@@ -104,7 +119,7 @@ export class PostgresServer {
       'openssl',
       `${request} -keyout data/server.key -out data/server.crt`.split(' '),
     );
-    await this.#configure('ssl', 'on');
+    await this.configure('ssl', 'on');
     return join(this.#directory, 'data/server.crt');
   }
 
@@ -124,9 +139,10 @@ export class PostgresServer {
       [...args, '-k', directory, `--fsync=${this.#fsync}`],
       {
         ...this.#spawnOptions,
-        stdio: 'ignore',
+        stdio: ['ignore', 'ignore', 'pipe'],
       },
     );
+    child.stderr.on('data', (chunk) => (this.log = this.log.slice(-100_000) + chunk));
     this.#child = child;
     for (; child.exitCode === null; await delay(50)) {
       if (await this.query('SELECT').catch(() => undefined)) return;
@@ -139,7 +155,8 @@ export class PostgresServer {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  async #configure(name: string, value: string): Promise<void> {
+  /** Changes a setting for all sessions, including open ones. */
+  async configure(name: string, value: string): Promise<void> {
     await this.query(`ALTER SYSTEM SET ${name} = '${value}'`);
     await this.query('SELECT pg_reload_conf()');
     while ((await this.query(`SHOW ${name}`))[0]?.[name] !== value) await delay(20);

@@ -1,0 +1,227 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { findFreePort } from '../../free-port.ts';
+import { startPgBouncer } from '../pgbouncer.ts';
+import { PostgresServer } from '../postgres-server.ts';
+import { TcpProxy } from '../tcp-proxy.ts';
+
+export const CURRENT_RELEASE = join(import.meta.dirname, '../../../..');
+
+/** The bound on recovery. It is several leases long, so that a loaded host doesn't exceed it. */
+const RECOVERY_MS = 25_000;
+
+/** Loading a program takes much longer on a loaded host, which is not the fault of the service. */
+const STARTUP_MS = 120_000;
+
+/** Polls until `check` returns a truthy value. If that takes too long, the error has `goal` as its message. */
+export async function waitUntil<T>(goal: string, check: () => T | Promise<T>, ms = RECOVERY_MS) {
+  for (const deadline = performance.now() + ms; ; await delay(150)) {
+    const result = await check();
+    if (result) return result as Exclude<T, false | undefined>;
+    if (performance.now() > deadline) throw new Error(`Not within ${ms} ms: ${goal}`);
+  }
+}
+
+/** The program that a process runs. */
+export interface Build {
+  /** The directory of a built maelstate. */
+  release: string;
+  /** The version of the machine. */
+  version: number;
+  /** Whether the machine's `migrate` hook also converts actors of later versions. */
+  convertsBack?: boolean;
+  /** `maelstate run`, `serve()` with a URL, or `serve()` with the application's pool. */
+  entry: 'cli' | 'url' | 'pool';
+}
+
+export const POOL_SIZE = 8;
+
+/** One process of the service. It has its own network path to the database. */
+export interface ServiceProcess {
+  port: number;
+  build: Build;
+  child: ChildProcess;
+  network: TcpProxy;
+  log: string;
+}
+
+/** The status is 0 if there was no response. */
+export interface HttpResult {
+  status: number;
+  body: any;
+}
+
+/** A database, and real processes that serve `account.ts` from it. Tests see them only through HTTP, SQL, and logs. */
+export class Deployment {
+  primary!: PostgresServer;
+  /** The address of the current primary, like the endpoint of a managed database. */
+  endpoint!: TcpProxy;
+  /** The latest process on each port. */
+  readonly processes: ServiceProcess[] = [];
+  /** The interleaved logs of all processes, and the test's notes. */
+  log = '';
+  readonly cleanups: (() => unknown)[] = [];
+  readonly #everyProcess: ServiceProcess[] = [];
+  readonly #projects = new Map<string, string>();
+  #databasePort = 0;
+  #serviceOptions: object = {};
+  #hasStopped = false;
+
+  /** Call `stop()` even if this fails. */
+  async start(build: Build, { processes = 2, usesPgBouncer = false, serviceOptions = {} } = {}) {
+    const server = await PostgresServer.start();
+    this.cleanups.push(() => server.stop());
+    this.primary = server;
+    this.endpoint = await TcpProxy.start(server.port);
+    this.cleanups.push(() => this.endpoint.stop());
+    const pooler = usesPgBouncer ? await startPgBouncer(this.endpoint.port) : undefined;
+    if (pooler) this.cleanups.push(pooler.stop);
+    this.#databasePort = (pooler ?? this.endpoint).port;
+    this.#serviceOptions = serviceOptions;
+    for (let index = 0; index < processes; index++) await this.launch(await findFreePort(), build);
+    await Promise.all(this.processes.map((one) => this.waitUntilReady(one)));
+  }
+
+  /** Stops everything, and saves the logs as `store/postgres-NAME.log`. */
+  async stop(name: string): Promise<void> {
+    this.#hasStopped = true;
+    const directory = join(CURRENT_RELEASE, 'store');
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(join(directory, `postgres-${name}.log`), `${this.log}\n${this.primary?.log}`);
+    for (const cleanup of this.cleanups.splice(0).toReversed()) await cleanup();
+  }
+
+  note(text: string): void {
+    this.log += `${new Date().toJSON().slice(11, 23)} ${text}\n`;
+  }
+
+  /** Starts a process without waiting for it. */
+  async launch(port: number, build: Build): Promise<ServiceProcess> {
+    const network = await TcpProxy.start(this.#databasePort);
+    this.cleanups.push(() => network.stop());
+    if (this.#hasStopped) throw (network.stop(), new Error('The deployment has stopped'));
+    const args =
+      build.entry === 'cli'
+        ? [join(build.release, 'bin/lab'), 'run', 'account.ts', '--port', String(port)]
+        : ['--import', 'maelstate/typescript', 'app.ts'];
+    const child = spawn(process.execPath, args, {
+      cwd: this.#getProject(build.release),
+      env: {
+        ...process.env,
+        PORT: String(port),
+        MAELSTATE_POSTGRES: this.primary.getUrl(undefined, network.port),
+        SERVICE_OPTIONS: JSON.stringify(this.#serviceOptions),
+        VERSION: String(build.version),
+        CONVERTS_BACK: build.convertsBack ? 'true' : '',
+        POOL_SIZE: build.entry === 'pool' ? String(POOL_SIZE) : '',
+      },
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    const started = { port, build, child, network, log: '' };
+    this.cleanups.push(() => this.kill(started));
+    this.note(
+      `[${child.pid}] starts version ${build.version} (${build.entry}) of ${build.release}`,
+    );
+    child.stderr.on('data', (chunk) => {
+      started.log += chunk;
+      this.note(`[${child.pid}] ${String(chunk).trimEnd()}`);
+    });
+    this.#everyProcess.push(started);
+    const index = this.processes.findIndex((one) => one.port === port);
+    this.processes[index === -1 ? this.processes.length : index] = started;
+    return started;
+  }
+
+  async kill({ child }: ServiceProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    if (!child.kill(signal)) return;
+    this.note(`[${child.pid}] gets ${signal}`);
+    await once(child, 'exit', { signal: AbortSignal.timeout(RECOVERY_MS) });
+  }
+
+  /** Stops a process gracefully, starts its successor, and waits until the successor is ready. */
+  async replace(old: ServiceProcess, changes: Partial<Build> = {}): Promise<ServiceProcess> {
+    await this.kill(old, 'SIGTERM');
+    const successor = await this.launch(old.port, { ...old.build, ...changes });
+    await this.waitUntilReady(successor);
+    return successor;
+  }
+
+  /** Replaces one process at a time. */
+  async roll(changes: Partial<Build>, order = [...this.processes]): Promise<void> {
+    for (const old of order) await this.replace(old, changes);
+  }
+
+  async waitUntilReady(target: ServiceProcess): Promise<void> {
+    const { pid } = target.child;
+    const hasStarted = () => !isAlive(target) || target.log.includes('is listening on');
+    await waitUntil(`process ${pid} starts`, hasStarted, STARTUP_MS);
+    await waitUntil(`process ${pid} is ready`, async () => {
+      if (!isAlive(target)) throw new Error(`Process ${pid} exited`);
+      return (await this.request(target, 'GET', '/ready')).status === 200;
+    });
+  }
+
+  async request(
+    { port }: ServiceProcess,
+    method: string,
+    path: string,
+    body?: object,
+    { key = '', timeoutMs = 6000 } = {},
+  ): Promise<HttpResult> {
+    try {
+      const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+        method,
+        headers: key === '' ? {} : { 'idempotency-key': key },
+        signal: AbortSignal.timeout(timeoutMs),
+        ...(body && { body: JSON.stringify(body) }),
+      });
+      return { status: response.status, body: await response.json() };
+    } catch {
+      return { status: 0, body: undefined };
+    }
+  }
+
+  /** Returns the session ID of each start of an actor's job, in any process so far. */
+  getJobStarts(id: string): string[] {
+    return this.#everyProcess.flatMap(({ log }) => findJobEvents(log, 'started', id));
+  }
+
+  /** Returns the live processes in which an actor's job has started and was not aborted. */
+  findJobHosts(id: string): ServiceProcess[] {
+    return this.processes.filter(
+      (one) =>
+        isAlive(one) &&
+        findJobEvents(one.log, 'started', id).length > findJobEvents(one.log, 'aborted', id).length,
+    );
+  }
+
+  /** Returns the directory of a project that has the application and a release installed. */
+  #getProject(release: string): string {
+    const existing = this.#projects.get(release);
+    if (existing) return existing;
+    const project = mkdtempSync(join(tmpdir(), 'bank-'));
+    this.cleanups.push(() => rmSync(project, { recursive: true }));
+    this.#projects.set(release, project);
+    mkdirSync(join(project, 'node_modules'));
+    symlinkSync(release, join(project, 'node_modules/maelstate'));
+    for (const name of ['node_modules/xstate', 'node_modules/pg'])
+      symlinkSync(join(release, name), join(project, name));
+    for (const name of ['account.ts', 'app.ts'])
+      copyFileSync(join(import.meta.dirname, name), join(project, name));
+    writeFileSync(join(project, 'package.json'), '{"type":"module"}');
+    return project;
+  }
+}
+
+export const isAlive = ({ child }: ServiceProcess): boolean =>
+  child.exitCode === null && child.signalCode === null;
+
+const findJobEvents = (log: string, event: string, id: string) =>
+  Array.from(
+    log.matchAll(new RegExp(`job ${event} ${id} (\\S+)`, 'g')),
+    ([, key]) => key as string,
+  );

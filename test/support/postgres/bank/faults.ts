@@ -1,0 +1,342 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect } from '@jest/globals';
+import { findFreePort } from '../../free-port.ts';
+import {
+  type Build,
+  type Deployment,
+  POOL_SIZE,
+  type ServiceProcess,
+  waitUntil,
+} from './deployment.ts';
+import { type Picker, WITNESS, type Workload } from './workload.ts';
+
+/** The most starts that a promise may get if it kills its process each time. */
+const MAX_INTERRUPTIONS = 10;
+
+/** The system that a fault acts on. */
+export interface Scene {
+  deployment: Deployment;
+  workload: Workload;
+  pick: Picker;
+}
+
+export interface Fault {
+  /** How the processes must connect to the database. By default, they stay as they are. */
+  entry?: Build['entry'];
+  /** Causes the fault, checks what must hold during it, and removes the cause. Returns how often a healthy promise may have restarted. */
+  run(scene: Scene): Promise<number>;
+}
+
+/** Returns the process that runs the witness's promise. */
+export function findOwner({ deployment }: Scene): Promise<ServiceProcess> {
+  return waitUntil("exactly one process runs the witness's promise", () => {
+    const hosts = deployment.findJobHosts(WITNESS);
+    return hosts.length === 1 && hosts[0];
+  });
+}
+
+/** Checks that events succeed, or fail, at every process, and that `/ready` agrees without flapping. */
+export async function expectReadiness({ deployment }: Scene, isReady: boolean): Promise<void> {
+  const agrees = async (target: ServiceProcess) => {
+    const event = { type: 'annotate', note: randomUUID() };
+    const options = { timeoutMs: isReady ? 6000 : 500 };
+    const sent = await deployment.request(target, 'POST', '/account/probe', event, options);
+    const probe = await deployment.request(target, 'GET', '/ready');
+    return (sent.status === 200) === isReady && probe.status === (isReady ? 200 : 503);
+  };
+  let streak = 0;
+  await waitUntil(`events ${isReady ? 'succeed' : 'fail'} and /ready agrees`, async () => {
+    streak = (await Promise.all(deployment.processes.map(agrees))).every(Boolean) ? streak + 1 : 0;
+    return streak === (isReady ? 3 : 8);
+  });
+}
+
+async function killAndRestart({ deployment }: Scene, target: ServiceProcess): Promise<void> {
+  await deployment.kill(target);
+  await deployment.launch(target.port, target.build);
+}
+
+/**
+ * Checks an outage of the database, and sometimes adds a second fault to it. Returns the number of
+ * restarts that the second fault allows.
+ */
+async function endureOutage(scene: Scene, cause: RegExp): Promise<number> {
+  const { deployment, pick } = scene;
+  const { length } = deployment.log;
+  await expectReadiness(scene, false);
+  expect(deployment.log.slice(length)).toMatch(cause);
+  const second = pick(['none', 'none', 'kill', 'reset']);
+  const target = pick(deployment.processes);
+  deployment.note(`second fault: ${second}`);
+  if (second === 'kill') await killAndRestart(scene, target);
+  if (second === 'reset') target.network.reset();
+  if (second !== 'none') await delay(2000);
+  return second === 'none' ? 0 : 1;
+}
+
+/** Runs a statement in a transaction that stays open during an outage. */
+async function holdLock(scene: Scene, statement: string): Promise<number> {
+  const session = await scene.deployment.primary.connect();
+  try {
+    await session.query(`BEGIN; ${statement}`);
+    return await endureOutage(scene, /lock|time(d )?out/i);
+  } finally {
+    await session.end();
+  }
+}
+
+/** Starts a job on a new actor, and returns the actor's ID. */
+async function startJob({ workload }: Scene, job: string): Promise<string> {
+  const id = `${job}-${randomUUID()}`;
+  await workload.send(id, { type: 'work', job });
+  return id;
+}
+
+/** Repeats a request while it times out or the service is unavailable, as it can be on a loaded host. */
+function requestUntilDecided(
+  { deployment }: Scene,
+  target: ServiceProcess,
+  method: string,
+  id: string,
+  event?: object,
+) {
+  const options = { key: randomUUID() };
+  return waitUntil(`${method} ${id} succeeds or is rejected`, async () => {
+    const response = await deployment.request(target, method, `/account/${id}`, event, options);
+    return ![0, 503, 504].includes(response.status) && response;
+  });
+}
+
+const waitForActor = ({ workload }: Scene, id: string, field: string, expected: string) =>
+  waitUntil(`the ${field} of ${id} is ${expected}`, async () => {
+    return (await workload.get(id))[field] === expected;
+  });
+
+/** Lets the `full database` fault reject new rows in every table, as a full disk does. Updates in place still succeed. */
+export const INSTALL_DISK = `
+  CREATE TABLE disk AS SELECT false AS is_full;
+  CREATE FUNCTION check_disk() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+    IF (SELECT is_full FROM public.disk) THEN
+      RAISE disk_full USING MESSAGE = 'could not extend file: No space left on device';
+    END IF;
+    RETURN NULL;
+  END $$;
+  DO $$ DECLARE name text; BEGIN
+    FOR name IN SELECT tablename FROM pg_tables WHERE schemaname = 'maelstate' LOOP
+      EXECUTE format('CREATE TRIGGER disk AFTER INSERT ON maelstate.%I FOR EACH ROW EXECUTE FUNCTION check_disk()', name);
+    END LOOP;
+  END $$`;
+
+export const faults: Record<string, Fault> = {
+  kill: {
+    async run(scene) {
+      const owner = await findOwner(scene);
+      await scene.deployment.kill(owner);
+      await scene.workload.expectProgress();
+      await scene.deployment.launch(owner.port, owner.build);
+      return 1;
+    },
+  },
+  pause: {
+    async run(scene) {
+      const { deployment } = scene;
+      const owner = await findOwner(scene);
+      owner.child.kill('SIGSTOP');
+      await waitUntil('a standby takes over', () => deployment.findJobHosts(WITNESS).length > 1);
+      owner.child.kill('SIGCONT');
+      return 1;
+    },
+  },
+  'rolling deployment': {
+    async run(scene) {
+      const { deployment, workload } = scene;
+      const owner = await findOwner(scene);
+      const { version } = owner.build;
+      const standbys = deployment.processes.filter((one) => one !== owner);
+      await deployment.roll({ version: version + 1 }, standbys);
+      // The old version comes back, as after a restart by a supervisor, and takes over migrated actors.
+      const old = await deployment.replace(owner);
+      await workload.expectProgress();
+      const upgraded = deployment.processes.filter((one) => one !== old);
+      await Promise.all(upgraded.map((one) => deployment.kill(one, 'SIGTERM')));
+      await waitUntil('the old version declines to run a migrated actor', async () => {
+        const event = { type: 'annotate', note: 'old' };
+        const { status } = await deployment.request(old, 'POST', '/account/unkeyed', event);
+        return status === 409;
+      });
+      for (const { port, build } of upgraded) await deployment.launch(port, build);
+      await deployment.replace(old, { version: version + 1 });
+      return 3;
+    },
+  },
+  'index build': {
+    run: (scene) => holdLock(scene, `CREATE INDEX ON maelstate.actors ((context->>'note'))`),
+  },
+  'table lock': {
+    async run(scene) {
+      const table = scene.pick(['actors', 'history', 'machines']);
+      scene.deployment.note(`locked table: ${table}`);
+      // The lease is in `machines`.
+      return (await holdLock(scene, `LOCK maelstate.${table}`)) + Number(table === 'machines');
+    },
+  },
+  'rejected row': {
+    async run(scene) {
+      const { deployment, workload, pick } = scene;
+      const alter = (change: string) =>
+        deployment.primary.query(`ALTER TABLE maelstate.actors ${change}`);
+      await alter(`ADD CONSTRAINT polite CHECK (context->>'note' <> 'forbidden') NOT VALID`);
+      const event = { type: 'annotate', note: 'forbidden' };
+      for (const target of deployment.processes) {
+        expect(await requestUntilDecided(scene, target, 'POST', 'ann', event)).toMatchObject({
+          status: 409,
+          body: { text: expect.stringContaining('polite') },
+        });
+      }
+      const id = await startJob(scene, 'forbidden');
+      await waitForActor(scene, id, 'status', 'error');
+      await workload.expectProgress();
+      await expectReadiness(scene, true);
+      expect(deployment.getJobStarts(id)).toHaveLength(1);
+      const deleted = await requestUntilDecided(scene, pick(deployment.processes), 'DELETE', id);
+      expect(deleted).toMatchObject({ status: 200 });
+      await alter('DROP CONSTRAINT polite');
+      return 0;
+    },
+  },
+  'blocking step': {
+    entry: 'url',
+    async run(scene) {
+      const id = await startJob(scene, 'block');
+      await waitForActor(scene, id, 'value', 'idle');
+      expect(scene.deployment.getJobStarts(id)).toHaveLength(1);
+      return 0;
+    },
+  },
+  'crashing promise': {
+    async run(scene) {
+      const { deployment } = scene;
+      const id = `crash-${randomUUID()}`;
+      // The process blocks before it can respond.
+      const event = { type: 'work', job: 'crash' };
+      void deployment.request(await findOwner(scene), 'POST', `/account/${id}`, event);
+      const failed = `SELECT FROM maelstate.actors WHERE id = $1 AND status = 'error'`;
+      const hasFailed = async () => {
+        for (const host of deployment.findJobHosts(id)) await killAndRestart(scene, host);
+        expect(deployment.getJobStarts(id).length).toBeLessThanOrEqual(MAX_INTERRUPTIONS);
+        return (await deployment.primary.query(failed, [id])).length > 0;
+      };
+      await waitUntil('the actor that kills its process fails', hasFailed, 300_000);
+      return deployment.getJobStarts(id).length;
+    },
+  },
+  'full pool': {
+    entry: 'pool',
+    async run(scene) {
+      const { deployment, workload } = scene;
+      const jobs = Array.from({ length: POOL_SIZE + 1 }, () => startJob(scene, 'query'));
+      const ids = await Promise.all(jobs);
+      await workload.expectProgress();
+      for (const id of ids) await waitForActor(scene, id, 'value', 'idle');
+      expect(ids.flatMap((id) => deployment.getJobStarts(id))).toHaveLength(ids.length);
+      return 0;
+    },
+  },
+  'reset connections': {
+    async run({ deployment, pick }) {
+      let wasConnected = false;
+      for (let round = 0; round < 6; round++, await delay(pick([20, 100, 400]))) {
+        const networks = deployment.processes.map(({ network }) => network);
+        wasConnected = pick([deployment.endpoint, ...networks]).reset() || wasConnected;
+      }
+      expect(wasConnected).toBe(true);
+      return 1;
+    },
+  },
+  'cut before Sync': {
+    async run(scene) {
+      const { deployment, workload } = scene;
+      const owner = await findOwner(scene);
+      let isCut = false;
+      void owner.network.cutBeforeSync('last words').then(() => (isCut = true));
+      const event = { type: 'annotate', note: 'last words' };
+      void deployment.request(owner, 'POST', `/account/${WITNESS}`, event);
+      await waitUntil('the owner writes the event', () => isCut);
+      await deployment.kill(owner);
+      await workload.expectProgress();
+      owner.network.reset();
+      await deployment.launch(owner.port, owner.build);
+      return 1;
+    },
+  },
+  'read-only database': {
+    async run(scene) {
+      const { primary } = scene.deployment;
+      await primary.configure('default_transaction_read_only', 'on');
+      const restarts = await endureOutage(scene, /read-only/);
+      await primary.configure('default_transaction_read_only', 'off');
+      return restarts + 1; // The lease cannot be renewed.
+    },
+  },
+  'full database': {
+    async run(scene) {
+      const { primary } = scene.deployment;
+      await primary.query('UPDATE disk SET is_full = true');
+      const restarts = await endureOutage(scene, /No space left/);
+      await primary.query('UPDATE disk SET is_full = false');
+      return restarts;
+    },
+  },
+  // The setting stays, so it combines with all later faults.
+  'serializable default': {
+    async run(scene) {
+      const { deployment } = scene;
+      const { primary, processes } = deployment;
+      // Conflicts need two standbys.
+      const extra = await deployment.launch(
+        await findFreePort(),
+        (processes[0] as ServiceProcess).build,
+      );
+      await deployment.waitUntilReady(extra);
+      await primary.configure('default_transaction_isolation', 'serializable');
+      primary.log = '';
+      const deadline = performance.now() + 4000;
+      const runClient = async (_: unknown, index: number) => {
+        const target = processes[index % processes.length] as ServiceProcess;
+        for (let note = 0; performance.now() < deadline; note++) {
+          const event = { type: 'annotate', note: String(note) };
+          const sent = await requestUntilDecided(scene, target, 'POST', `burst${index}`, event);
+          expect(sent).toMatchObject({ status: 200 });
+        }
+      };
+      await Promise.all(Array.from({ length: 12 }, runClient));
+      await deployment.kill(extra, 'SIGTERM');
+      processes.pop();
+      // A dropped request is retried, so clients see only a delay.
+      expect(primary.log.match(/could not serialize.*/g) ?? []).toEqual([]);
+      return 0;
+    },
+  },
+  'database restart': {
+    async run(scene) {
+      const { primary } = scene.deployment;
+      await primary.crash();
+      const restarts = scene.pick([true, false]) ? await endureOutage(scene, /PostgreSQL/) : 0;
+      await primary.resume();
+      return restarts + 1;
+    },
+  },
+  'database failover': {
+    async run({ deployment, workload }) {
+      const replica = await deployment.primary.startSynchronousReplica();
+      deployment.cleanups.unshift(() => replica.stop());
+      await workload.expectProgress();
+      await deployment.primary.crash();
+      expect(await replica.query('SELECT pg_promote()')).toEqual([{ pg_promote: true }]);
+      deployment.primary = replica;
+      deployment.endpoint.targetPort = replica.port;
+      return 1;
+    },
+  },
+};

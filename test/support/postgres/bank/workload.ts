@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { draw, seeded } from 'maelstate';
+import { type Deployment, type ServiceProcess, waitUntil } from './deployment.ts';
+
+const ACCOUNTS = ['ann', 'bob', 'cy', 'di'];
+const PAUSE_MS = 100;
+
+/** The actor whose promise never settles. Its starts show how often healthy promises are restarted. */
+export const WITNESS = 'witness';
+
+/** Returns a random item. */
+export type Picker = <T>(items: readonly T[]) => T;
+
+export function createPicker(seed: number): Picker {
+  let state = seeded(seed);
+  return <T>(items: readonly T[]) => {
+    const { value, random } = draw(state);
+    state = random;
+    return items[Math.floor(value * items.length)] as T;
+  };
+}
+
+/** Clients that transfer money through random processes. The ledger counts only what the clients were told. */
+export class Workload {
+  readonly #deployment: Deployment;
+  readonly #pick: Picker;
+  readonly #balances = new Map(ACCOUNTS.map((id) => [id, 0]));
+  /** The number of acknowledged transfers of each account. */
+  readonly #transfers = new Map(ACCOUNTS.map((id) => [id, 0]));
+  /** Deposits without an idempotency key, which are never retried. */
+  readonly #unkeyed = { acknowledged: 0, unknown: 0 };
+  readonly #staleReads: object[] = [];
+  #clients: Promise<void>[] = [];
+  #isLoading = false;
+  #isAbandoned = false;
+
+  constructor(deployment: Deployment, seed: number) {
+    this.#deployment = deployment;
+    this.#pick = createPicker(seed);
+    deployment.cleanups.push(() => (this.#isAbandoned = true));
+  }
+
+  get transferCount(): number {
+    return [...this.#transfers.values()].reduce((sum, count) => sum + count);
+  }
+
+  async start(): Promise<void> {
+    for (const id of [...ACCOUNTS, 'unkeyed']) await this.send(id, { type: 'annotate', note: id });
+    await this.send(WITNESS, { type: 'work', job: 'wait' });
+    await this.send('clock', { type: 'tick' });
+    this.resume();
+  }
+
+  resume(): void {
+    const repeat = async (step: () => Promise<void>) => {
+      for (; this.#isLoading && !this.#isAbandoned; await delay(PAUSE_MS)) await step();
+    };
+    this.#isLoading = true;
+    this.#clients = [
+      ...ACCOUNTS.map((id) => repeat(() => this.#transfer(id))),
+      repeat(() => this.#depositOnce()),
+    ];
+  }
+
+  /** Lets the clients finish their requests, and stops them. */
+  async pause(): Promise<void> {
+    this.#isLoading = false;
+    let isIdle = false;
+    void Promise.all(this.#clients).then(() => (isIdle = true));
+    await waitUntil('the last requests are acknowledged', () => isIdle);
+  }
+
+  /** Sends an event until it is acknowledged. */
+  async send(id: string, event: object, key: string = randomUUID()): Promise<void> {
+    await waitUntil(`${id} accepts ${JSON.stringify(event)}`, async () => {
+      return (await this.#request('POST', id, event, key)).status === 200;
+    });
+  }
+
+  async get(id: string) {
+    const { body } = await waitUntil(`${id} can be read`, async () => {
+      const response = await this.#request('GET', id);
+      return response.status === 200 && response;
+    });
+    return body;
+  }
+
+  /** Checks that requests, deliveries between actors, and timers all advance. */
+  async expectProgress(): Promise<void> {
+    const before = new Map(this.#transfers);
+    // The first acknowledgment may have been in flight already.
+    const hasAdvanced = (id: string) =>
+      Number(this.#transfers.get(id)) > Number(before.get(id)) + 1;
+    await waitUntil('every client completes a transfer', () => ACCOUNTS.every(hasAdvanced));
+    const { transferCount } = this;
+    const startedAt = new Date().toJSON();
+    const { ticks } = await this.#readTotals();
+    await waitUntil('the transfers arrive and a timer fires', async () => {
+      const totals = await this.#readTotals();
+      if (totals.deposits < transferCount || totals.ticks <= ticks) return false;
+      // Later transfers could make up for a transfer that is stuck in the outbox.
+      const target = this.#pick(this.#deployment.processes);
+      const { body } = await this.#deployment.request(target, 'POST', '/undelivered', {});
+      return body?.events?.every(({ sentAt }: { sentAt: string }) => sentAt >= startedAt);
+    });
+  }
+
+  /** Stops the clients, and checks that every account holds exactly the money in the ledger. */
+  async expectBalances(): Promise<void> {
+    await this.pause();
+    await waitUntil('all transfers arrive', async () => {
+      return (await this.#readTotals()).deposits >= this.transferCount;
+    });
+    const { version } = (this.#deployment.processes[0] as ServiceProcess).build;
+    const getDollars = async (id: string) =>
+      (await this.get(id)).context.balance / 2 ** (version - 1);
+    const balances = new Map<string, number>();
+    for (const id of ACCOUNTS) balances.set(id, await getDollars(id));
+    assert.deepEqual(balances, this.#balances);
+    assert.equal((await this.#readTotals()).deposits, this.transferCount);
+    assert.deepEqual(this.#staleReads, []);
+    const { acknowledged, unknown } = this.#unkeyed;
+    const surplus = (await getDollars('unkeyed')) - acknowledged;
+    assert.ok(
+      surplus >= 0 && surplus <= unknown,
+      `${surplus} of ${unknown} unknown deposits applied`,
+    );
+  }
+
+  /** Reads the table, because a request for an actor would fire its overdue timers. */
+  async #readTotals(): Promise<{ deposits: number; ticks: number }> {
+    const [totals] = await this.#deployment.primary.query(
+      `SELECT sum((context->>'deposits')::int) FILTER (WHERE id = ANY ($1))::int AS deposits,
+         sum((context->>'ticks')::int)::int AS ticks FROM maelstate.actors`,
+      [ACCOUNTS],
+    );
+    return totals as { deposits: number; ticks: number };
+  }
+
+  async #transfer(from: string): Promise<void> {
+    const to = this.#pick(ACCOUNTS.filter((id) => id !== from));
+    const dollars = this.#pick([1, 7, 50]);
+    const event = { type: 'transfer', to, dollars };
+    const key = randomUUID();
+    while ((await this.#request('POST', from, event, key)).status !== 200) {
+      if (this.#isAbandoned) return;
+      await delay(PAUSE_MS);
+    }
+    this.#balances.set(from, Number(this.#balances.get(from)) - dollars);
+    this.#balances.set(to, Number(this.#balances.get(to)) + dollars);
+    this.#transfers.set(from, Number(this.#transfers.get(from)) + 1);
+  }
+
+  async #depositOnce(): Promise<void> {
+    const { status } = await this.#request('POST', 'unkeyed', { type: 'deposit', dollars: 1 });
+    // Every other status guarantees that the event was not applied.
+    if ([0, 500, 504].includes(status)) this.#unkeyed.unknown++;
+    if (status !== 200) return;
+    const expected = ++this.#unkeyed.acknowledged;
+    const deposits = (await this.#request('GET', 'unkeyed')).body?.context?.deposits;
+    if (deposits < expected) this.#staleReads.push({ expected, deposits });
+  }
+
+  #request(method: string, id: string, event?: object, key = '') {
+    const target = this.#pick(this.#deployment.processes);
+    return this.#deployment.request(target, method, `/account/${id}`, event, { key });
+  }
+}

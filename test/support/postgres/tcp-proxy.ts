@@ -1,0 +1,78 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+
+/** The message that ends a statement in PostgreSQL's extended query protocol. */
+const SYNC = Buffer.from([0x53, 0, 0, 0, 4]);
+
+/** A loopback proxy that can reset its connections or go silent, like a failing network. */
+export class TcpProxy {
+  /** New connections go to this port. */
+  targetPort: number;
+  readonly #server = createServer({ noDelay: true }, (client) => this.#accept(client));
+  readonly #sockets = new Set<Socket>();
+  #cut: { marker: string; onCut(): void } | undefined;
+  #isSilent = false;
+
+  private constructor(targetPort: number) {
+    this.targetPort = targetPort;
+  }
+
+  static async start(targetPort: number): Promise<TcpProxy> {
+    const proxy = new TcpProxy(targetPort);
+    await once(proxy.#server.listen(0, '127.0.0.1'), 'listening');
+    return proxy;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Resets every connection, and returns whether there was one. */
+  reset(): boolean {
+    const hadConnections = this.#sockets.size > 0;
+    for (const socket of this.#sockets) {
+      // Node.js can reset only a connected socket that it hasn't started to shut down.
+      if (socket.connecting || socket.writableEnded) socket.destroy();
+      else socket.resetAndDestroy();
+    }
+    this.#sockets.clear();
+    return hadConnections;
+  }
+
+  /**
+   * Forwards the next statement that contains `marker` without its Sync message. From then on, the
+   * proxy forwards nothing and keeps the server's connections open, as if the client's host had vanished.
+   */
+  cutBeforeSync(marker: string): Promise<void> {
+    return new Promise((onCut) => (this.#cut = { marker, onCut }));
+  }
+
+  stop(): void {
+    this.#server.close();
+    this.reset();
+  }
+
+  #accept(client: Socket): void {
+    const server = connect({ port: this.targetPort, host: '127.0.0.1', noDelay: true });
+    client.on('data', (chunk: Buffer) => {
+      if (this.#isSilent) return;
+      if (!this.#cut || !chunk.includes(this.#cut.marker)) return void server.write(chunk);
+      const end = chunk.lastIndexOf(SYNC);
+      server.write(end === -1 ? chunk : chunk.subarray(0, end));
+      this.#isSilent = true;
+      this.#cut.onCut();
+    });
+    server.on('data', (chunk) => this.#isSilent || client.write(chunk));
+    for (const [socket, peer] of [
+      [client, server],
+      [server, client],
+    ] as const) {
+      this.#sockets.add(socket);
+      socket.on('error', () => {});
+      socket.on('close', () => {
+        this.#sockets.delete(socket);
+        if (!this.#isSilent) peer.destroySoon();
+      });
+    }
+  }
+}
