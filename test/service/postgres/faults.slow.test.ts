@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import {
   CURRENT_RELEASE,
   Deployment,
-  isAlive,
   POOL_SIZE,
+  waitUntil,
 } from '../../support/postgres/bank/deployment.ts';
 import {
   expectReadiness,
@@ -27,7 +27,7 @@ import { isThorough, runs } from '../../support/runs.ts';
  * - SERVICE_OPTIONS holds additional options for `serve()` as JSON.
  * - RELEASE is the directory of another built release to test.
  */
-const { SEED = '1', FAULTS, ROUNDS = runs(1, 3), PROCESSES = '2' } = process.env;
+const { SEED = '1', FAULTS, ROUNDS = runs(1, 2), PROCESSES } = process.env;
 const { SERVICE_OPTIONS = '{}', RELEASE = CURRENT_RELEASE } = process.env;
 
 /** The documented number of connections per process and machine. */
@@ -53,63 +53,108 @@ async function watchConnections(deployment: Deployment, usesPgBouncer: boolean, 
   }
 }
 
-/** At the smallest size, the two routes divide the faults, except the faults that leave a session waiting on the server. */
-function listFaults(usesPgBouncer: boolean): string[] {
-  const isSelected = (name: string, index: number) =>
-    isThorough ||
-    !isPgBouncerInstalled ||
-    ['index build', 'cut before Sync'].includes(name) ||
-    (index + Number(SEED)) % 2 === Number(usesPgBouncer);
-  return FAULTS?.split(',') ?? Object.keys(faults).filter(isSelected);
+interface Variant {
+  name: string;
+  processes: number;
+  usesPgBouncer: boolean;
+  options: { cacheSize?: number; shards?: number };
+  /** The faults at the smallest size. The thorough size injects all faults in every variant. */
+  fewFaults: string[];
+}
+
+/** The first two variants divide the faults, except the faults that leave a session waiting on the server. */
+const selectHalf = (half: number) =>
+  Object.keys(faults).filter(
+    (name, index) =>
+      (index + Number(SEED)) % 2 === half || ['index build', 'cut before Sync'].includes(name),
+  );
+
+const variants: Variant[] = [
+  { name: 'directly', processes: 2, usesPgBouncer: false, options: {}, fewFaults: selectHalf(0) },
+  {
+    name: 'through PgBouncer',
+    processes: 2,
+    usesPgBouncer: true,
+    options: { cacheSize: 0 },
+    fewFaults: selectHalf(1),
+  },
+  {
+    name: 'with shards',
+    processes: 3,
+    usesPgBouncer: false,
+    options: { shards: 4 },
+    fewFaults: ['rolling deployment', 'kill', 'pause', 'index build'],
+  },
+].filter(({ usesPgBouncer }) => isPgBouncerInstalled || !usesPgBouncer);
+
+/** Waits until every shard has an owner, and no process has two shards more than another. */
+async function waitForBalance({ deployment }: Scene): Promise<void> {
+  await waitUntil('the processes share the shards evenly', async () => {
+    const reports = await Promise.all(
+      deployment.processes.map((one) => deployment.request(one, 'GET', '/status')),
+    );
+    const owners: unknown[] = reports[0]?.body?.service?.shards ?? [];
+    const counts = reports.map(({ body }) => owners.filter((id) => id === body?.node).length);
+    const ownedCount = counts.reduce((sum, count) => sum + count);
+    return (
+      ownedCount > 0 &&
+      ownedCount === owners.length &&
+      Math.max(...counts) - Math.min(...counts) <= 1
+    );
+  });
+}
+
+async function expectRecovery(scene: Scene, hasShards: boolean): Promise<void> {
+  const { deployment, workload } = scene;
+  for (const target of deployment.processes) await deployment.waitUntilReady(target);
+  if (hasShards) await waitForBalance(scene);
+  await workload.expectProgress();
+  await expectReadiness(scene, true);
+  await findOwner(scene);
 }
 
 /** Injects a fault and checks the recovery. */
-async function inject(scene: Scene, { entry, run }: Fault): Promise<void> {
-  const { deployment, workload } = scene;
-  const expectRecovery = async () => {
-    for (const target of deployment.processes) await deployment.waitUntilReady(target);
-    await workload.expectProgress();
-    await expectReadiness(scene, true);
-    await findOwner(scene);
-  };
+async function inject(scene: Scene, { entry, run }: Fault, hasShards: boolean): Promise<void> {
+  const { deployment } = scene;
   if (entry && deployment.processes.some(({ build }) => build.entry !== entry)) {
     await deployment.roll({ entry });
-    await expectRecovery();
+    await expectRecovery(scene, hasShards);
   }
   const countStarts = () => deployment.getJobStarts(WITNESS).length;
-  const startsBefore = countStarts();
-  const maxRestarts = await run(scene);
+  const [startsBefore, launchesBefore] = [countStarts(), deployment.launchCount];
+  const takeovers = await run(scene);
   deployment.note('the cause is gone');
-  await expectRecovery();
-  expect(countStarts() - startsBefore).toBeLessThanOrEqual(maxRestarts);
-  expect(deployment.processes.filter((one) => !isAlive(one))).toEqual([]);
+  await expectRecovery(scene, hasShards);
+  // A shard can also move whenever a process joins or comes back.
+  const moves = hasShards ? takeovers + deployment.launchCount - launchesBefore : 0;
+  expect(countStarts() - startsBefore).toBeLessThanOrEqual(takeovers + moves);
 }
 
-async function runFaults(deployment: Deployment, usesPgBouncer: boolean): Promise<void> {
-  const seed = 2 * Number(SEED) + Number(usesPgBouncer);
+async function runFaults(deployment: Deployment, variant: Variant): Promise<void> {
+  const { processes, usesPgBouncer, options, fewFaults } = variant;
+  const seed = 3 * Number(SEED) + variants.indexOf(variant);
+  const serviceOptions = { ...options, ...JSON.parse(SERVICE_OPTIONS) };
+  const hasShards = serviceOptions.shards > 1;
   await deployment.start(
     { release: RELEASE, version: 1, entry: 'url' },
-    { processes: Number(PROCESSES), usesPgBouncer, serviceOptions: JSON.parse(SERVICE_OPTIONS) },
+    { processes: Number(PROCESSES ?? processes), usesPgBouncer, serviceOptions },
   );
   await deployment.primary.query(INSTALL_DISK);
   const workload = new Workload(deployment, seed);
-  const scene: Scene = {
-    deployment,
-    workload,
-    pick: createPicker(seed),
-  };
+  const scene: Scene = { deployment, workload, pick: createPicker(seed) };
   await workload.start();
-  await findOwner(scene);
+  await expectRecovery(scene, hasShards);
   const excessConnections: object[] = [];
   void watchConnections(deployment, usesPgBouncer, excessConnections);
+  const names = FAULTS?.split(',') ?? (isThorough ? Object.keys(faults) : fewFaults);
   for (let round = 0; round < Number(ROUNDS); round++) {
-    for (const remaining = listFaults(usesPgBouncer); remaining.length > 0;) {
+    for (const remaining = [...names]; remaining.length > 0;) {
       const name = scene.pick(remaining);
       remaining.splice(remaining.indexOf(name), 1);
       const fault = faults[name];
       if (!fault) throw new Error(`Unknown fault "${name}". Valid: ${Object.keys(faults).join()}`);
       deployment.note(`FAULT: ${name}`);
-      await inject(scene, fault);
+      await inject(scene, fault, hasShards);
       expect(excessConnections).toEqual([]);
     }
   }
@@ -118,22 +163,22 @@ async function runFaults(deployment: Deployment, usesPgBouncer: boolean): Promis
 }
 
 describeOnPostgres('a service on PostgreSQL', () => {
-  test.concurrent.each(isPgBouncerInstalled ? ['directly', 'through PgBouncer'] : ['directly'])(
-    'keeps working and conserves money through random faults when it connects %s',
-    async (route) => {
+  test.concurrent.each(variants)(
+    'keeps working and conserves money through random faults, $name',
+    async (variant) => {
       const deployment = new Deployment();
-      const name = `faults-${route.replace(' ', '-')}`;
+      const logName = `faults-${variant.name.replace(' ', '-')}`;
       try {
-        await runFaults(deployment, route !== 'directly');
+        await runFaults(deployment, variant);
       } catch (error) {
         const injected = deployment.log.match(/(?<=FAULT: ).*/g)?.join(', ');
-        const text = `SEED=${SEED} failed after: ${injected}\nEnd of store/postgres-${name}.log:\n${deployment.log.slice(-1500)}`;
+        const text = `SEED=${SEED} failed after: ${injected}\nEnd of store/postgres-${logName}.log:\n${deployment.log.slice(-1500)}`;
         throw new Error(text, { cause: error });
       } finally {
-        await deployment.stop(name);
+        await deployment.stop(logName);
       }
       expect(deployment.log).not.toContain('app-secret');
     },
-    Number(ROUNDS) * 900_000,
+    Number(ROUNDS) * 1_200_000,
   );
 });

@@ -185,6 +185,10 @@ export class Deployment {
     }
   }
 
+  get launchCount(): number {
+    return this.#everyProcess.length;
+  }
+
   /** Returns the session ID of each start of an actor's job, in any process so far. */
   getJobStarts(id: string): string[] {
     return this.#everyProcess.flatMap(({ log }) => findJobEvents(log, 'started', id));
@@ -217,7 +221,7 @@ export class Deployment {
   }
 }
 
-export const isAlive = ({ child }: ServiceProcess): boolean =>
+const isAlive = ({ child }: ServiceProcess): boolean =>
   child.exitCode === null && child.signalCode === null;
 
 const findJobEvents = (log: string, event: string, id: string) =>

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from '@jest/globals';
-import { findFreePort } from '../../free-port.ts';
 import {
   type Build,
   type Deployment,
@@ -113,13 +112,14 @@ const waitForActor = ({ workload }: Scene, id: string, field: string, expected: 
     return (await workload.get(id))[field] === expected;
   });
 
-/** Lets the `full database` fault reject new rows in every table, as a full disk does. Updates in place still succeed. */
+/** Lets faults delay or reject new rows in every table, as a slow or full disk does. Updates in place are unaffected. */
 export const INSTALL_DISK = `
-  CREATE TABLE disk AS SELECT false AS is_full;
+  CREATE TABLE disk AS SELECT false AS is_full, false AS is_slow;
   CREATE FUNCTION check_disk() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
     IF (SELECT is_full FROM public.disk) THEN
       RAISE disk_full USING MESSAGE = 'could not extend file: No space left on device';
     END IF;
+    PERFORM pg_sleep(0.03) FROM public.disk WHERE is_slow;
     RETURN NULL;
   END $$;
   DO $$ DECLARE name text; BEGIN
@@ -155,9 +155,12 @@ export const faults: Record<string, Fault> = {
       const { version } = owner.build;
       const standbys = deployment.processes.filter((one) => one !== owner);
       await deployment.roll({ version: version + 1 }, standbys);
-      // The old version comes back, as after a restart by a supervisor, and takes over migrated actors.
-      const old = await deployment.replace(owner);
+      await deployment.kill(owner, 'SIGTERM');
       await workload.expectProgress();
+      await workload.send('unkeyed', { type: 'annotate', note: 'migrated' });
+      // The old version comes back, as after a restart by a supervisor, and takes over migrated actors.
+      const old = await deployment.launch(owner.port, owner.build);
+      await deployment.waitUntilReady(old);
       const upgraded = deployment.processes.filter((one) => one !== old);
       await Promise.all(upgraded.map((one) => deployment.kill(one, 'SIGTERM')));
       await waitUntil('the old version declines to run a migrated actor', async () => {
@@ -293,14 +296,9 @@ export const faults: Record<string, Fault> = {
     async run(scene) {
       const { deployment } = scene;
       const { primary, processes } = deployment;
-      // Conflicts need two standbys.
-      const extra = await deployment.launch(
-        await findFreePort(),
-        (processes[0] as ServiceProcess).build,
-      );
-      await deployment.waitUntilReady(extra);
       await primary.configure('default_transaction_isolation', 'serializable');
       primary.log = '';
+      await primary.query('UPDATE disk SET is_slow = true'); // Makes transactions overlap.
       const deadline = performance.now() + 4000;
       const runClient = async (_: unknown, index: number) => {
         const target = processes[index % processes.length] as ServiceProcess;
@@ -310,9 +308,8 @@ export const faults: Record<string, Fault> = {
           expect(sent).toMatchObject({ status: 200 });
         }
       };
-      await Promise.all(Array.from({ length: 12 }, runClient));
-      await deployment.kill(extra, 'SIGTERM');
-      processes.pop();
+      await Promise.all(Array.from({ length: 6 }, runClient));
+      await primary.query('UPDATE disk SET is_slow = false');
       // A dropped request is retried, so clients see only a delay.
       expect(primary.log.match(/could not serialize.*/g) ?? []).toEqual([]);
       return 0;
