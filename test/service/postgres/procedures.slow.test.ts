@@ -64,6 +64,16 @@ async function deploy(workload: Workload, changes: Partial<Build>, order?: Servi
 describeOnPostgres('the procedures for PostgreSQL', () => {
   test('a rolling deployment and a rollback each convert every balance once', async () => {
     const workload = await start();
+    const address = `http://127.0.0.1:${deployment.processes[0]?.port}`;
+    const plan = await run(
+      join(CURRENT_RELEASE, 'bin/lab'),
+      ['plan', 'account.ts', '--address', address],
+      {
+        cwd: deployment.getProject(CURRENT_RELEASE),
+        env: { ...process.env, VERSION: '2' },
+      },
+    );
+    expect(plan.stdout).toMatch(/actors: 7$.*^Blocked.*: 0$/ms);
     await deploy(workload, { version: 2 });
     await workload.expectBalances();
     workload.resume();

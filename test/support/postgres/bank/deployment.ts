@@ -109,7 +109,7 @@ export class Deployment {
         ? [join(build.release, 'bin/lab'), 'run', 'account.ts', '--port', String(port)]
         : ['--import', 'maelstate/typescript', 'app.ts'];
     const child = spawn(process.execPath, args, {
-      cwd: this.#getProject(build.release),
+      cwd: this.getProject(build.release),
       env: {
         ...process.env,
         PORT: String(port),
@@ -204,7 +204,7 @@ export class Deployment {
   }
 
   /** Returns the directory of a project that has the application and a release installed. */
-  #getProject(release: string): string {
+  getProject(release: string): string {
     const existing = this.#projects.get(release);
     if (existing) return existing;
     const project = mkdtempSync(join(tmpdir(), 'bank-'));
