@@ -35,7 +35,8 @@ const REJECTION_STATUSES = new Set([
 
 /**
  * Creates an HTTP transport. It uses one address until an attempt fails, and then the next address.
- * If the service has shards, it prefers the address that owns a request's actor. An address can include a path. In a browser, it can be just a path on the page's origin.
+ * If the service has shards, it prefers the address that owns a request's actor. An address can
+ * include a path. In a browser, it can be just a path on the page's origin.
  *
  * @throws TypeError if a list of addresses is empty or has an invalid entry
  */
