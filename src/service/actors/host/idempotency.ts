@@ -52,6 +52,14 @@ export const markAsUnhandled = (
   asked: `${UNHANDLED_PREFIX}${now + MAX_IN_FLIGHT_MS} ${asked}`,
 });
 
+const keyCounts = new WeakMap<object, number>();
+
+/** Looking up a new string as a property makes V8 intern it, which is slow, so skip empty objects. */
+function hasKeys(immutable: object): boolean {
+  if (!keyCounts.has(immutable)) keyCounts.set(immutable, Object.keys(immutable).length);
+  return keyCounts.get(immutable) !== 0;
+}
+
 /**
  * Looks up the result of an earlier request with the same idempotency key. Returns whether that
  * request took effect (`taken`) and, if recorded, the creation time of its actor (`beganAt`).
@@ -71,7 +79,9 @@ export function findPreviousResult(
   if (!record) return undefined;
   const { key: storageKey } = record;
   const deletedActorDigest =
-    erasure && Object.hasOwn(erasure.keys, storageKey) ? erasure.keys[storageKey] : undefined;
+    erasure && hasKeys(erasure.keys) && Object.hasOwn(erasure.keys, storageKey)
+      ? erasure.keys[storageKey]
+      : undefined;
   const storedDigest = keys.get(storageKey) ?? earlierKeys.get(storageKey) ?? deletedActorDigest;
   if (storedDigest === undefined) return undefined;
   if (storedDigest === true) return { taken: true };

@@ -162,13 +162,16 @@ export class SystemCache {
         change.sent = this.#sequencer.createDeliveries(events, sender, now(), command, version?.());
         change.sent.forEach(({ key }, index) => deliveryContexts.set(key, sent[index]?.context));
       }
-      await keep(
+      const written = keep(
         Object.assign(change, wasApplied && receipt),
         unhandledRecord,
         wasApplied ? deliveryUpdates : undefined,
-      ).catch((error: unknown) => {
+      );
+      try {
+        await written;
+      } catch (error) {
         throw isRpcError(error) ? error : new RejectedWriteError(getErrorMessage(error));
-      });
+      }
     } else await keep(undefined, unhandledRecord);
     if (hasFailed) {
       const where = stringifyStateValue(snapshot.value);

@@ -28,8 +28,8 @@ export class EffectQueue {
   count = 0;
   readonly #state: CommittedState;
   #entries: Entry[] = [];
-  /** The actors that were created or changed since the last commit. */
-  readonly #changed = new Set<SystemActor>();
+  /** The actors that were created or changed since the last commit, possibly repeated. */
+  #changed: SystemActor[] = [];
   #getRegistered = (): CommittedState['registered'] => ({});
   #context: AsyncContext | undefined;
 
@@ -63,7 +63,7 @@ export class EffectQueue {
 
   /** Queues a notice for an actor's subscribers. Anyone who subscribes before the commit gets it. */
   notify(actor: SystemActor, notice: Notice): void {
-    this.#changed.add(actor);
+    this.#changed.push(actor);
     if (!this.#state.isShared) return;
     this.#entries.push({ actor: actor.committed, notice, context: this.context });
     if (actor.committed.subscribers?.size) this.count++;
@@ -89,7 +89,7 @@ export class EffectQueue {
       if (committed.hasEnded) state.actors.delete(sessionId);
       else state.actors.set(sessionId, committed);
     }
-    this.#changed.clear();
+    this.#changed = [];
     this.#context = undefined;
     this.count = 0;
     if (this.isEmpty && !state.isShared) return [];
@@ -139,6 +139,6 @@ export class EffectQueue {
       if (committed.snapshot?.status === 'error') observer.error?.(committed.snapshot.error);
       return { unsubscribe: () => {} };
     };
-    this.#changed.add(actor);
+    this.#changed.push(actor);
   }
 }
