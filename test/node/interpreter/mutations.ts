@@ -134,8 +134,8 @@ export const mutations: readonly Mutation[] = [
   {
     feature: 'output',
     file: 'interpreter.ts',
-    find: 'next.output = result as never;',
-    put: '',
+    find: ', output: result });',
+    put: ' });',
   },
   {
     feature: 'exit actions when the machine is done',
