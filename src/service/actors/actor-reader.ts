@@ -8,12 +8,8 @@ import { describeHistory } from './history/describe-history.ts';
 import type { HistoryLimits } from './history/history-shard.ts';
 import type { HistoryRecord } from './history/history-store.ts';
 import { historyToTest } from './history/to-test.ts';
-import type {
-  ActorSource,
-  HostedActorsState,
-  PersistedChange,
-  SharedLimits,
-} from './host/host-environment.ts';
+import type { ActorSource, SharedLimits } from './host/host-environment.ts';
+import type { HostedActorsState, PersistedChange } from './stored-state.ts';
 import type { MachineModule } from './machine-module.ts';
 import type { OutboxDispatcher } from './messaging/outbox-dispatcher.ts';
 import { listTrafficCounts } from './messaging/traffic.ts';

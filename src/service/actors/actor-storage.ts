@@ -3,7 +3,7 @@ import type { Metric } from '../../node/api/metric.ts';
 import type { ReplicatedService } from '../../replication/raft/service.ts';
 import type { ActorBackend, ActorRequestHandler } from './actor-request-handler.ts';
 import type { HistoryLimits } from './history/history-shard.ts';
-import type { HostedActorsState, PersistedChange } from './host/host-environment.ts';
+import type { HostedActorsState, PersistedChange } from './stored-state.ts';
 import type { ActorGroup } from './queries/count-actors.ts';
 import type { Charts } from './store/charts.ts';
 import type { PersistedActor } from './system/persisted-actor.ts';

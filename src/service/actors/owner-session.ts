@@ -2,11 +2,8 @@ import type { Body } from '../../node/wire/message.ts';
 import type { ActorStore, ReaderSettings } from './actor-reader.ts';
 import type { OwnerRequest } from './actor-requests.ts';
 import { ActorHost } from './host/actor-host.ts';
-import type {
-  HostedActorsState,
-  HostEnvironment,
-  PersistedChange,
-} from './host/host-environment.ts';
+import type { HostEnvironment } from './host/host-environment.ts';
+import type { HostedActorsState, PersistedChange } from './stored-state.ts';
 import type { ServiceAddress } from './messaging/addresses.ts';
 import { decodeSentEvent } from './messaging/delivery.ts';
 import { OutboxDispatcher } from './messaging/outbox-dispatcher.ts';

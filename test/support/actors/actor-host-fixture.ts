@@ -6,7 +6,7 @@ import type { PromiseMetrics } from '../../../src/service/actors/host/promise-me
 import type {
   ReplicatedActorsState,
   PersistedChange,
-} from '../../../src/service/actors/host/host-environment.ts';
+} from '../../../src/service/actors/stored-state.ts';
 import type { IdempotencyRecord } from '../../../src/service/actors/host/idempotency.ts';
 import {
   toActorDetails,

@@ -1,5 +1,5 @@
 import type { AnyStateMachine } from 'xstate';
-import type { PersistedChange } from '../host/host-environment.ts';
+import type { PersistedChange } from '../stored-state.ts';
 import { pack, unpack } from '../serialization.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { maskNestedErrors } from './mask-errors.ts';

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AnyStateMachine } from 'xstate';
 import type { SidecarNode } from '../../../node/api/sidecar.ts';
-import type { PersistedChange } from '../host/host-environment.ts';
+import type { PersistedChange } from '../stored-state.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import type { Delivery } from '../store/deliveries.ts';
 import { createHistoryEncoder, type HistoryEncoder } from './history-entry.ts';

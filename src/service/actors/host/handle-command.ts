@@ -5,7 +5,7 @@ import {
   notifyUndelivered,
   type ActorStepRunner,
   type RejectionCommand,
-} from '../messaging/receive.ts';
+} from './receive.ts';
 import type { HostEnvironment } from './host-environment.ts';
 import { logRateLimited } from './rate-limited-log.ts';
 import type { ActorCommand } from '../actor-requests.ts';

@@ -1,24 +1,10 @@
 import type { AnyStateMachine } from 'xstate';
 import type { Log } from '../../../node/api/log.ts';
-import type { Json } from '../../../node/wire/json-value.ts';
-import type { Reference } from '../messaging/reference.ts';
 import type { MachineModule } from '../machine-module.ts';
 import type { PromiseMetrics } from './promise-metrics.ts';
 import type { ActorSystem } from '../system/actor-system.ts';
-import type { PersistedActor } from '../system/persisted-actor.ts';
+import type { DeliveryUpdates, HostedActorsState, PersistedChange } from '../stored-state.ts';
 import type { IdempotencyRecord } from './idempotency.ts';
-import type { ActorsState } from '../store/actors.ts';
-import type { Arrival, Delivery, OutboxUpdate } from '../store/deliveries.ts';
-import type { TextChanges } from '../store/apply-text-diff.ts';
-
-/** The actor store's replicated state, typed with the actor records that the host writes. */
-export type ReplicatedActorsState = ActorsState<PersistedActor>;
-
-/** The committed state. If the back end is an `ActorSource`, it has only the actors that are held. */
-export interface HostedActorsState extends Omit<ReplicatedActorsState, 'actors' | 'keys'> {
-  actors: Pick<ReplicatedActorsState['actors'], 'get'>;
-  keys: Pick<ReplicatedActorsState['keys'], 'get'>;
-}
 
 /** One host's promises of one name that has a concurrency limit. */
 export interface PromiseDemand {
@@ -46,36 +32,10 @@ export interface ActorSource {
 }
 
 /**
- * Messaging records to commit: deliveries that were received (`arrivals`) and outbox entries to
- * remove or replace (`settled`).
- */
-export interface DeliveryUpdates {
-  arrivals?: Arrival[];
-  settled?: OutboxUpdate[];
-}
-
-/**
  * Updates an actor. Returns `true` if the command took effect, in which case its idempotency record
  * is written.
  */
 export type ActorUpdate = (system: ActorSystem) => unknown;
-
-/** A write to one actor, as stored in the Raft log. If `actor` is absent, the actor is deleted. */
-export interface PersistedChange extends Partial<IdempotencyRecord> {
-  id: string;
-  actor?: PersistedActor;
-  /** A diff against the stored snapshot. If present, it replaces `actor.text`. */
-  text?: TextChanges;
-  /** The serialized events to record in the history. Absent for internal changes. */
-  happened?: string | undefined;
-  /** The events that the machine emitted during this change. */
-  emitted?: Json | undefined;
-  /** Events to add to the outbox. `from` identifies the actor whose event caused this change. */
-  sent?: Delivery[];
-  from?: Reference & { key: string };
-  /** The incoming delivery that caused this change, recorded for deduplication. */
-  arrival?: Arrival;
-}
 
 /** The settings and services that an `ActorHost` gets from its node. */
 export interface HostEnvironment {

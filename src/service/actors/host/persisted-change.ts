@@ -11,7 +11,8 @@ import {
 } from '../system/persisted-actor.ts';
 import { CHILD_ID_KEY, DELAYED_KEY, type ActorHistoryEvent } from '../system/history-events.ts';
 import { keepsRestarts } from './crash-loops/restart-records.ts';
-import type { HostEnvironment, PersistedChange } from './host-environment.ts';
+import type { HostEnvironment } from './host-environment.ts';
+import type { PersistedChange } from '../stored-state.ts';
 import { getRedactedNames } from '../machine-module.ts';
 
 const DAY_MS = 24 * 3600 * 1000;

@@ -3,7 +3,7 @@ import { isRpcError } from '../../../node/api/rpc-error.ts';
 import type { ActorCommand } from '../actor-requests.ts';
 import { assertWithinStateLimit, createNotOwnerError } from '../errors.ts';
 import { DeliverySequencer } from '../messaging/delivery.ts';
-import type { RejectionCommand } from '../messaging/receive.ts';
+import type { RejectionCommand } from './receive.ts';
 import { createLineage } from '../migration/lineage.ts';
 import { migrateActor, prepareActorRetry, withInitialState } from '../migration/migrate.ts';
 import { decodePayload } from '../serialization.ts';
@@ -20,7 +20,8 @@ import {
 import { parseStatePath, stringifyStateValue } from '../system/states.ts';
 import type { TimerContexts } from '../system/timer-scheduler.ts';
 import { EffectRunner } from './effect-runner.ts';
-import type { DeliveryUpdates, HostEnvironment, PersistedChange } from './host-environment.ts';
+import type { HostEnvironment } from './host-environment.ts';
+import type { DeliveryUpdates, PersistedChange } from '../stored-state.ts';
 import { type IdempotencyRecord, markAsUnhandled } from './idempotency.ts';
 import type { Inbox, InboxRouter } from './inbox.ts';
 import { buildPersistedChange, getDeletionTime } from './persisted-change.ts';

@@ -5,7 +5,7 @@ import { getErrorMessage } from '../system/side-effects.ts';
 import type { DeliveriesState, Delivery, OutboxUpdate } from '../store/deliveries.ts';
 import { RequestTooLargeError } from './service-registry.ts';
 import { getSlot, SLOT_COUNT } from './slot.ts';
-import type { DeliveryResponse } from './receive.ts';
+import type { DeliveryResponse } from '../host/receive.ts';
 
 /** Maximum number of concurrent delivery requests to each slot, so that an unavailable shard cannot use them all. */
 const MAX_CONCURRENT_REQUESTS = 12;

@@ -1,6 +1,6 @@
 import type { Metric } from '../../../node/api/metric.ts';
 import { counterMetric, gaugeMetric } from '../../http/metric.ts';
-import type { HostedActorsState } from '../host/host-environment.ts';
+import type { HostedActorsState } from '../stored-state.ts';
 
 /** The number of events of one type that were sent to or received from a machine. */
 export interface Traffic {

@@ -5,8 +5,8 @@ import {
   splitIntoBatches,
   estimateJsonLength,
 } from '../../../replication/raft/state/estimate-json-length.ts';
-import { MAX_BATCH_LENGTH } from '../host/group-commit.ts';
-import type { HostedActorsState, DeliveryUpdates } from '../host/host-environment.ts';
+import { MAX_BATCH_LENGTH } from '../change-size.ts';
+import type { HostedActorsState, DeliveryUpdates } from '../stored-state.ts';
 import { toDisplayJson } from '../queries/actor-view.ts';
 import type { UndeliveredEvent } from '../queries/follow-actor.ts';
 import { withDisplayLimit } from '../values/display.ts';

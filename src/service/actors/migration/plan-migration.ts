@@ -1,4 +1,4 @@
-import type { ReplicatedActorsState } from '../host/host-environment.ts';
+import type { ReplicatedActorsState } from '../stored-state.ts';
 import type { Delivery } from '../store/deliveries.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { migrateActor, type MigrationTarget } from './migrate.ts';

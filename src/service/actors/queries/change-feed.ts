@@ -1,6 +1,6 @@
 import type { AnyStateMachine } from 'xstate';
 import type { Json } from '../../../node/wire/json-value.ts';
-import type { PersistedChange } from '../host/host-environment.ts';
+import type { PersistedChange } from '../stored-state.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { withDisplayLimit } from '../values/display.ts';
 import { toStoredActorView } from './actor-view.ts';

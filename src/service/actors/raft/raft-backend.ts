@@ -7,13 +7,9 @@ import { type ActorRequestHandler, waitBeforeRetry } from '../actor-request-hand
 import { actorProtocol } from '../actor-requests.ts';
 import type { ActorStorage } from '../actor-storage.ts';
 import type { ActorHistoryStore } from '../history/history-store.ts';
-import { eraseQuarantinedLogs, QUARANTINED_LOG_RETENTION_MS } from '../host/erase-logs.ts';
-import { type BatchWriter, createGroupCommit } from '../host/group-commit.ts';
-import type {
-  DeliveryUpdates,
-  ReplicatedActorsState,
-  PersistedChange,
-} from '../host/host-environment.ts';
+import { eraseQuarantinedLogs, QUARANTINED_LOG_RETENTION_MS } from './erase-logs.ts';
+import { type BatchWriter, createGroupCommit } from './group-commit.ts';
+import type { DeliveryUpdates, ReplicatedActorsState, PersistedChange } from '../stored-state.ts';
 import { isCurrentMachineVersion } from '../migration/versions.ts';
 import { listValues } from '../queries/count-actors.ts';
 import { listAfter } from '../queries/list-actors.ts';

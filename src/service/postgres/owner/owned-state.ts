@@ -2,7 +2,7 @@ import type { Log } from '../../../node/api/log.ts';
 import type { Json } from '../../../node/wire/json-value.ts';
 import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
 import type { ActorStorage } from '../../actors/actor-storage.ts';
-import type { DeliveryUpdates, PersistedChange } from '../../actors/host/host-environment.ts';
+import type { DeliveryUpdates, PersistedChange } from '../../actors/stored-state.ts';
 import type { IdempotencyRecord } from '../../actors/host/idempotency.ts';
 import type { Charts } from '../../actors/store/charts.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';

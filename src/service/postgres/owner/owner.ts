@@ -7,12 +7,9 @@ import type { ActorRequestHandler } from '../../actors/actor-request-handler.ts'
 import type { ActorStorage } from '../../actors/actor-storage.ts';
 import { createNotOwnerError } from '../../actors/errors.ts';
 import { parseHistoryLine } from '../../actors/history/history-store.ts';
-import { measureChange } from '../../actors/host/group-commit.ts';
-import type {
-  ActorSource,
-  HostedActorsState,
-  HostEnvironment,
-} from '../../actors/host/host-environment.ts';
+import { measureChange } from '../../actors/change-size.ts';
+import type { ActorSource, HostEnvironment } from '../../actors/host/host-environment.ts';
+import type { HostedActorsState } from '../../actors/stored-state.ts';
 import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
 import type { ActorGroup } from '../../actors/queries/count-actors.ts';
 import { withTimeout } from '../connection/lane.ts';

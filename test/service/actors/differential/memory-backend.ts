@@ -1,8 +1,6 @@
 import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
-import type {
-  HostedActorsState,
-  HostEnvironment,
-} from '../../../../src/service/actors/host/host-environment.ts';
+import type { HostEnvironment } from '../../../../src/service/actors/host/host-environment.ts';
+import type { HostedActorsState } from '../../../../src/service/actors/stored-state.ts';
 import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions.ts';
 import { toActorDetails } from '../../../../src/service/actors/queries/actor-view.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';

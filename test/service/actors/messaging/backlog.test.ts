@@ -6,7 +6,7 @@ import { createMachine } from 'xstate';
 import { formatRejectedDeliveries } from '../../../../src/cli/commands/service/actor-status.ts';
 import { RaftBackend } from '../../../../src/service/actors/raft/raft-backend.ts';
 import type { ActorDetails } from '../../../../src/service/actors/queries/follow-actor.ts';
-import type { HostedActorsState } from '../../../../src/service/actors/host/host-environment.ts';
+import type { HostedActorsState } from '../../../../src/service/actors/stored-state.ts';
 import { resendOrDrop } from '../../../../src/service/actors/messaging/undelivered.ts';
 import { notes, sender } from '../../../support/actors/note-machines.ts';
 

@@ -2,15 +2,10 @@ import type { AnyEventObject, AnyMachineSnapshot } from 'xstate';
 import { isRpcError } from '../../../node/api/rpc-error.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 import type { ActorCommand } from '../actor-requests.ts';
-import type {
-  ActorUpdate,
-  HostedActorsState,
-  HostEnvironment,
-  PersistedChange,
-  DeliveryUpdates,
-} from '../host/host-environment.ts';
+import type { ActorUpdate, HostEnvironment } from './host-environment.ts';
+import type { HostedActorsState, PersistedChange, DeliveryUpdates } from '../stored-state.ts';
 import { maskText } from '../history/mask-text.ts';
-import { logRateLimited } from '../host/rate-limited-log.ts';
+import { logRateLimited } from './rate-limited-log.ts';
 import { decodePayload } from '../serialization.ts';
 import { checkCreateByEvent, validateActorRequest } from '../errors.ts';
 import { MigrationBlockedError } from '../system/restore.ts';
@@ -18,8 +13,8 @@ import { renameDeliveredEvent } from '../migration/pending-events.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import { getActorStatus, machineDefinesEvent, stringifyStateValue } from '../system/states.ts';
 import type { Delivery } from '../store/deliveries.ts';
-import { decodeSentEvent } from './delivery.ts';
-import { type Reference, getRootActorSessionId } from './reference.ts';
+import { decodeSentEvent } from '../messaging/delivery.ts';
+import { type Reference, getRootActorSessionId } from '../messaging/reference.ts';
 import { getCreateOn, getRedactedNames } from '../machine-module.ts';
 
 /** Limit on the reason for a rejection, in characters. Both the sender and the receiver store it. */
