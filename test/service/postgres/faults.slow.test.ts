@@ -62,11 +62,15 @@ interface Variant {
   fewFaults: string[];
 }
 
-/** The first two variants divide the faults, except the faults that leave a session waiting on the server. */
+/**
+ * The first two variants divide the faults, but both get the faults that leave a session waiting on
+ * the server. A crash loop takes eight takeovers, which is too long for the smallest size.
+ */
 const selectHalf = (half: number) =>
   Object.keys(faults).filter(
     (name, index) =>
-      (index + Number(SEED)) % 2 === half || ['index build', 'cut before Sync'].includes(name),
+      (name !== 'crashing promise' && (index + Number(SEED)) % 2 === half) ||
+      ['index build', 'cut before Sync'].includes(name),
   );
 
 const variants: Variant[] = [

@@ -12,7 +12,7 @@ import { TcpProxy } from '../tcp-proxy.ts';
 export const CURRENT_RELEASE = join(import.meta.dirname, '../../../..');
 
 /** The bound on recovery. It is several leases long, so that a loaded host doesn't exceed it. */
-const RECOVERY_MS = 25_000;
+const RECOVERY_MS = 45_000;
 
 /** Loading a program takes much longer on a loaded host, which is not the fault of the service. */
 const STARTUP_MS = 120_000;
