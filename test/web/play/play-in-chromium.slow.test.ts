@@ -353,7 +353,16 @@ describeInChromium('the player in Chromium', () => {
     const bin = join(machines, 'simple-gossip/simple-gossip.ts');
     const subject = ['-w', 'broadcast', '--bin', bin, '--node-count', '3', '--rate', '20'];
     const faults = ['--nemesis', 'kill', '--kill-nodes', '3', '--time-limit', '5'];
-    const exploration = await lab.run(['explore', '--runs', '20', ...subject, ...faults]);
+    const exploration = await lab.run([
+      'explore',
+      '--runs',
+      '20',
+      '--seed',
+      '1',
+      '--fail-fast',
+      ...subject,
+      ...faults,
+    ]);
     const [, folder] = /replay .* play (\S+)/.exec(exploration.stdout) ?? [];
     const file = join(lab.folder, 'wrong.html');
     expect(await lab.run(['play', folder as string, '-o', file])).toMatchObject({ status: 0 });
