@@ -10,7 +10,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
@@ -33,8 +33,8 @@ jobs:
         with:
           node-version: '24'
           cache: npm
-      # The runner includes a browser. The cluster and alert tests are skipped without these packages.
-      - run: sudo apt-get update && sudo apt-get install -y nats-server prometheus
+      # The runner includes a browser. The cluster, PostgreSQL, and alert tests are skipped without these packages.
+      - run: sudo apt-get update && sudo apt-get install -y nats-server pgbouncer postgresql prometheus
       - run: npm ci
       - run: npm run test:slow
         env:
