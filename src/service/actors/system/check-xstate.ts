@@ -64,7 +64,7 @@ const createTestMachine = (act: () => void): AnyStateMachine =>
             },
           },
         },
-        asked: { entry: raise({ type: 'entered' }) },
+        asked: { entry: raise({ type: 'entered' }), after: { 5000: {} } },
       },
     },
     {
@@ -125,6 +125,7 @@ function* observeBehaviors(): Generator<[name: string, actual: unknown, expected
   system.enter(1000, new Map([['root', { enteredStates: new Set(['']), done: [] }]]));
   yield ['entering a state', system.snapshot.context.seen.slice(seen.length), ['entered']];
   system.handle({ at: 1000, event: { type: 'xstate.stop' } });
+  yield ['canceling timers', system.dueAt, undefined];
   yield [
     'stopping an actor',
     [system.snapshot.status, !system.getRunningLogic()],

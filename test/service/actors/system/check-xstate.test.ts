@@ -74,7 +74,7 @@ test('maelstate run exits if XState relays events in another way', () => {
 });
 
 const RENAMED = `_processingStatus actionExecutor _actorScope _sendInspectionEvent _send( _parent _syncSnapshot _snapshot
-  _nodes _transitions idMap getTransitionData scheduler cancelAll promise.resolve promise.reject observable.complete xstate.stop`;
+  _nodes _transitions idMap getTransitionData scheduler cancelAll promise.resolve promise.reject xstate.observable xstate.stop`;
 
 test.each(some(RENAMED.split(/\s+/), 2))('serve() rejects if XState renames %s', (name) => {
   const { stdout } = runWithPatch(name, name.replace(/\w(?=\(?$)/, '$&2'), 'app.mjs');
