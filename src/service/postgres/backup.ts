@@ -4,11 +4,12 @@ import { RpcError } from '../../node/api/rpc-error.ts';
 import type { ActorProgram } from '../actors/actor-storage.ts';
 import type { BackupPage, BackupPages } from '../backup-pages.ts';
 import type { Backup } from '../backup.ts';
-import type { Query } from './connection/database.ts';
 import { IN_INDEX_ORDER } from './connection/statement.ts';
+import { BULK_TIMEOUT_MS, type Query } from './connection/database.ts';
 import { ENGINE_VERSION } from './node-status.ts';
 import { readUnsharded } from './shards/merge-shards.ts';
-import { decodeState, getDataPrefix, KEY_MAPS } from './tables/rows.ts';
+import { IS_KEY_ENTRY } from './tables/key-table.ts';
+import { decodeState, getDataPrefix, KEY_MAPS, KEYS_PER_GENERATION } from './tables/rows.ts';
 import type { Tables } from './tables/schema.ts';
 
 /** A page ends after this many rows or bytes. */
@@ -68,20 +69,48 @@ export function startBackup(
   });
 }
 
-/** Yields the actors, the two recent generations of idempotency keys, and then the older keys. */
-async function* readPages({ schema, machine }: Tables, query: Query, keysSwapped: boolean) {
+type PageSource = [map: BackupPage['map'], table: string, column: string, condition: string];
+
+/** Lists where the idempotency keys are, the recent ones first. */
+async function listKeySources(
+  { schema, machine }: Tables,
+  query: Query,
+  keysSwapped: boolean,
+): Promise<PageSource[]> {
+  const [{ mirrored, since } = {}] = await query<{ mirrored?: boolean; since?: number | null }>(
+    `SELECT EXISTS (SELECT FROM ${schema}.entries WHERE machine = $1 AND ${IS_KEY_ENTRY}) AS mirrored,
+       (SELECT created_at FROM ${schema}.idempotency_keys WHERE machine = $1 AND created_at IS NOT NULL
+        ORDER BY created_at DESC OFFSET ${KEYS_PER_GENERATION - 1} LIMIT 1) AS since`,
+    [machine],
+  );
+  if (!mirrored) {
+    // Shards keep no generations in `entries`.
+    const isRecent = `created_at >= ${Number(since)}`;
+    return [
+      ['keys', 'idempotency_keys', 'key', isRecent],
+      ['earlierKeys', 'idempotency_keys', 'key', `NOT ${isRecent}`],
+    ];
+  }
   const [current, earlier] = keysSwapped ? [KEY_MAPS[1], KEY_MAPS[0]] : KEY_MAPS;
   // This misses keys that are stored as a digest. They appear twice, which is harmless.
   const isOlder = KEY_MAPS.map(
     (map) =>
       `(SELECT true FROM ${schema}.entries WHERE machine = $1 AND key = '${map} ' || stored.key) IS NULL`,
   ).join(' AND ');
-  for (const [map, table, column, condition] of [
-    ['actors', 'actors', 'id', 'true'],
+  return [
     ['keys', 'entries', 'key', `starts_with(data, '${getDataPrefix(current)}')`],
     ['earlierKeys', 'entries', 'key', `starts_with(data, '${getDataPrefix(earlier)}')`],
     ['earlierKeys', 'idempotency_keys', 'key', isOlder],
-  ] as const) {
+  ];
+}
+
+async function* readPages(tables: Tables, query: Query, keysSwapped: boolean) {
+  const { schema, machine } = tables;
+  const actors: PageSource = ['actors', 'actors', 'id', 'true'];
+  for (const [map, table, column, condition] of [
+    actors,
+    ...(await listKeySources(tables, query, keysSwapped)),
+  ]) {
     for (let after = ''; ;) {
       const rows = await query<{ key: string; data: string }>(
         `SELECT key, data FROM (
@@ -91,6 +120,7 @@ async function* readPages({ schema, machine }: Tables, query: Query, keysSwapped
            ) AS matches
          ) AS measured WHERE start < ${PAGE_BYTES} ORDER BY key`,
         [machine, after],
+        BULK_TIMEOUT_MS,
       );
       const last = rows.at(-1);
       if (!last) break;

@@ -127,6 +127,23 @@ describeOnPostgres('a backup from PostgreSQL', () => {
   );
 
   test(
+    'of a machine with shards has the newest idempotency keys in keys',
+    async () => {
+      const source = await start({ shards: 2 });
+      await source.send('template', deposit, { key: 'first' });
+      await addOldKeys(server, schema, 49_999);
+      await server.query(
+        `UPDATE ${schema}.idempotency_keys SET created_at = created_at - 60000 WHERE key LIKE '%first%'`,
+      );
+      await source.send('template', deposit, { key: 'last' });
+      const { keys, earlierKeys } = getState(await (await requestBackup(source)).text());
+      expect(Object.keys(keys).length).toBe(50_000);
+      expect(Object.keys(earlierKeys).slice(0, 2)).toEqual(['["template","first"]']);
+    },
+    TIMEOUT_MS,
+  );
+
+  test(
     'is one snapshot, and events commit while its client waits',
     async () => {
       const service = await startLarge();
