@@ -34,6 +34,9 @@ export function createSchemaOption(key: string, schema: TSchema & OptionSchema):
   const flag = `--${toKebabCase(key)}`;
   const isSwitch = type === 'boolean';
   const option = new Option(isSwitch ? flag : `${flag} <${title ?? 'value'}>`, description);
+  // Commander would store `noRetry` as `retry: false`, and `maxRTT` under another name.
+  option.negate = false;
+  option.attributeName = () => key;
   option.default(
     defaultValue,
     Array.isArray(defaultValue) ? defaultValue.join(',') || 'none' : undefined,

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { defineNode, defineProtocol, request, Type } from 'maelstate';
 import { setup } from 'xstate';
 import { parseNodeArguments } from '../../../../src/node/runtime/options/command-line.ts';
+import { toKebabCase } from '../../../../src/node/runtime/options/option-variable.ts';
 
 const protocol = defineProtocol({ go: request() });
 const machine = setup({ schemas: protocol }).createMachine({ id: 'my-node' });
@@ -27,6 +28,17 @@ describe("a node's command line", () => {
   afterEach(() => {
     stderrWrite.mockClear();
     delete process.env.MY_NODE_BATCH_SIZE;
+  });
+
+  it.each(['noRetry', 'maxRTT'])('passes the option %s under its own name', (key) => {
+    let received: unknown;
+    const options = { [key]: Type.Boolean({ default: false }) };
+    const node = defineNode({
+      options,
+      machine: (values) => ((received = values), machine),
+    });
+    parseNodeArguments(node, [`--${toKebabCase(key)}`]);
+    expect(received).toEqual({ [key]: true });
   });
 
   it('uses the defaults from the option schemas', () => {
