@@ -22,6 +22,7 @@ import { ChangeFeed } from './queries/change-feed.ts';
 import { type ActorGroup, countActors } from './queries/count-actors.ts';
 import { DEFAULT_LIST_LIMIT, listActors, type ListedActors } from './queries/list-actors.ts';
 import { deserializeActorState, type PersistedActor } from './system/persisted-actor.ts';
+import { getActorStatus } from './system/states.ts';
 import { withDisplayLimit } from './values/display.ts';
 
 /** Maximum number of undelivered events included in the details of their sender. */
@@ -112,12 +113,7 @@ export class ActorReader {
       case 'list':
         return this.#runOnce(
           [source, { ...request, repeated_after_ms: 0, first_incomplete: 0 }],
-          async () => {
-            const { after, limit = DEFAULT_LIST_LIMIT } = request;
-            await store.latest();
-            const actors = store.list(after, toActorConditions(machine, request), limit + 1);
-            return listActors(machine, actors, request, store.now());
-          },
+          () => this.#list(request),
         );
       case 'count': {
         const state = await store.latest();
@@ -162,6 +158,27 @@ export class ActorReader {
       this.#slowRequests.get(key) ?? run().finally(() => this.#slowRequests.delete(key));
     this.#slowRequests.set(key, result);
     return result;
+  }
+
+  /** Lists the actors again if the page has some that an upgrade has yet to migrate. */
+  async #list(request: ActorRequestBody & { type: 'list' }): Promise<object> {
+    const { name, machine, module } = this.#settings;
+    const { after, limit = DEFAULT_LIST_LIMIT } = request;
+    const store = this.#store;
+    const outdated: string[] = [];
+    const list = async () => {
+      const target = { name, machine, module, charts: (await store.latest()).charts };
+      const actors = store.list(after, toActorConditions(machine, request), limit + 1);
+      return listActors(machine, actors, request, store.now(), (id, actor) => {
+        if (actor.waits !== undefined) return;
+        if (getActorStatus(machine, actor) === 'waiting' || needsEagerMigration(actor, target))
+          outdated.push(id);
+      });
+    };
+    const page = await list();
+    if (outdated.length === 0) return page;
+    await Promise.allSettled(outdated.map((id) => this.#owner.execute({ type: 'wake', id })));
+    return list();
   }
 
   async #get(id: string): Promise<object> {

@@ -90,7 +90,10 @@ export class ActorRequestHandler {
   /** Sets the store that serves reads. Without one, reads are forwarded to the owner. */
   setStore(store: ActorStore | undefined): void {
     this.#reader?.stop();
-    const owner = { execute: this.#execute, getDispatcher: () => this.#session?.dispatcher };
+    const owner = {
+      execute: this.#backend.shard?.route ?? this.#execute,
+      getDispatcher: () => this.#session?.dispatcher,
+    };
     this.#reader = store && new ActorReader(this.#settings, store, owner, this.#backend.log);
   }
 

@@ -30,6 +30,11 @@ test('the first reads after an upgrade return migrated actors, also those that w
     expect(await readWith('cart', { open: 'cart' })).toEqual(new Set(['cart active']));
     expect(await readWith('basket')).toEqual(new Set(['cart waiting']));
     expect(await readWith('basket', { cart: 'basket' })).toEqual(new Set(['basket active']));
+    const next = await serve({ default: createOrder('bag'), renamed: { basket: 'bag' } }, options);
+    const listed = [];
+    for await (const actor of next.list()) listed.push(actor);
+    await next.close();
+    expect(listed).toEqual(ids.map((id) => ({ id, value: 'bag', status: 'active' })));
   } finally {
     rmSync(dataDir, { recursive: true, force: true });
   }

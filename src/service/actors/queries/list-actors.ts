@@ -52,6 +52,7 @@ export async function listActors(
   actors: ListedActors,
   { after, limit = DEFAULT_LIST_LIMIT, with: include, ...filter }: ListOptions,
   now: number,
+  onListed?: (id: string, actor: PersistedActor) => void,
 ): Promise<object> {
   const matchesFilter = createFilter(machine, filter, now);
   const { state } = filter;
@@ -73,6 +74,7 @@ export async function listActors(
   }
   // Validate only on the first page, because matching actors may have been on earlier pages.
   if (!wasStateSeen && after === undefined) assertStateExists(machine, state as string);
+  for (const { id, kept } of found) onListed?.(id, kept);
   const describe = ({ id, kept: actor }: (typeof found)[number]) => {
     const status = getActorStatus(machine, actor);
     const needsAttention = status === 'error' || isStuck(actor, now);
