@@ -200,7 +200,9 @@ export class TurnRunner {
   async #report(id: string, error: unknown): Promise<void> {
     if (this.#systems.hasStopped) return;
     const { state, keep, log } = this.#environment;
-    const text = `Actor cannot continue: ${getErrorMessage(error)}`;
+    const outcome =
+      error instanceof RejectedWriteError ? 'A step was not stored' : 'Actor cannot continue';
+    const text = `${outcome}: ${getErrorMessage(error)}`;
     if (!(error instanceof MigrationBlockedError)) return log(`${id}: ${text}`, 'error');
     logRateLimited(this.#environment, id, text, 'error');
     const stored = state().actors.get(id);
