@@ -4,7 +4,8 @@ import pg from 'pg';
 import { assign, createMachine, fromPromise } from 'xstate';
 import { account, eventually } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
-import { call, usePostgres } from '../../support/postgres/postgres-fixture.ts';
+import { call } from '../../support/postgres/call.ts';
+import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
 
 /** Returns a machine whose promises the test settles. `charges` has one entry per start. */
 function createOrders() {

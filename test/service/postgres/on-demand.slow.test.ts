@@ -6,7 +6,8 @@ import { ActorCache } from '../../../src/service/postgres/owner/actor-cache.ts';
 import fc from '../../support/fast-check.ts';
 import { account, eventually } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
-import { call, usePostgres } from '../../support/postgres/postgres-fixture.ts';
+import { call } from '../../support/postgres/call.ts';
+import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
 import { runs } from '../../support/runs.ts';
 
 const deposit = { type: 'deposit' } as const;

@@ -13,7 +13,8 @@ import fc from '../../support/fast-check.ts';
 import { findFreePort } from '../../support/free-port.ts';
 import { account, eventually } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
-import { call, usePostgres } from '../../support/postgres/postgres-fixture.ts';
+import { call } from '../../support/postgres/call.ts';
+import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
 
 const deposit = { type: 'deposit' } as const;
 const ids = Array.from({ length: 24 }, (_, index) => `a${index}`);

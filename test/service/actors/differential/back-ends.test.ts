@@ -5,7 +5,11 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { ServeOptions } from 'maelstate/service';
 import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
 import type { HostEnvironment } from '../../../../src/service/actors/host/host-environment.ts';
+import type { Owner } from '../../../../src/service/postgres/owner/owner.ts';
+import { getShardIndex } from '../../../../src/service/postgres/shards/layout.ts';
+import { eventually } from '../../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../../support/postgres/describe-on-postgres.ts';
+import { call } from '../../../support/postgres/call.ts';
 import { PostgresServer } from '../../../support/postgres/postgres-server.ts';
 import { runs } from '../../../support/runs.ts';
 import { compareSeeds } from './compare.ts';
@@ -44,6 +48,50 @@ const createBackend = (getStorage: (machineId: string) => ServeOptions): Backend
   },
 });
 
+/** Three processes with four shards. A host starts only once the shards have stopped moving, because a move restarts promises. */
+const createShardedBackend = (postgres: string): Backend => ({
+  usesIo: true,
+  runsActor: ({ source }, id) =>
+    (source as Owner).options.tables.shard?.index === getShardIndex(id, 4),
+  prepare: (machine, create) => async () => {
+    const unstarted = new Map<object, () => ActorHost>();
+    createHost = (...args) => {
+      const idle = { stop: () => unstarted.delete(idle), wake: async () => false } as object;
+      let target = idle;
+      unstarted.set(idle, () => (target = create(...args)));
+      return new Proxy({} as ActorHost, {
+        get: (_, name) => Reflect.get(target, name)?.bind(target) ?? (() => {}),
+      });
+    };
+    const options = { postgres, shards: 4, totalTimeoutMs: 60_000, timeoutMs: 60_000, log() {} };
+    const services = await Promise.all([1, 2, 3].map(() => serve(machine, options)));
+    await eventually(async () => {
+      for (const service of services) {
+        const { shards } = (await call(service, 'GET', '/status')).body.service;
+        expect([new Set(shards).size, shards.includes(null), unstarted.size]).toEqual([
+          3,
+          false,
+          4,
+        ]);
+      }
+    });
+    for (const start of unstarted.values()) start();
+    const close = async () => void (await Promise.all(services.map((service) => service.close())));
+    const reports = await Promise.all(services.map((service) => call(service, 'GET', '/status')));
+    // Events go to the owner, because a forwarded request has no async context. Reads are forwarded.
+    const findOwner = (id: string) =>
+      services[
+        reports.findIndex(({ body }) => body.service.shards[getShardIndex(id, 4)] === body.node)
+      ] as unknown as Service;
+    return {
+      start: (id, ...args) => findOwner(id).start(id, ...args),
+      send: (id, ...args) => findOwner(id).send(id, ...args),
+      get: (id) => (services[0] as unknown as Service).get(id),
+      close,
+    };
+  },
+});
+
 test(
   'random machines behave as in plain XState on a data directory',
   async () => {
@@ -71,6 +119,15 @@ describeOnPostgres('on PostgreSQL', () => {
     async (_, firstSeed, options) => {
       const backend = createBackend(() => ({ postgres: server.getUrl(), ...options }));
       expect((await compareSeeds(backend, firstSeed, MACHINES)).failure).toBeUndefined();
+    },
+    TIMEOUT_MS,
+  );
+
+  test(
+    'random machines behave as in plain XState with four shards and three processes',
+    async () => {
+      const backend = createShardedBackend(server.getUrl());
+      expect((await compareSeeds(backend, 400_001, MACHINES)).failure).toBeUndefined();
     },
     TIMEOUT_MS,
   );

@@ -24,6 +24,8 @@ export interface Backend {
   prepare(machine: AnyStateMachine, createHost: CreateHost): () => Promise<Service>;
   /** Whether a commit takes more than microtasks. */
   usesIo: boolean;
+  /** Returns whether the host with this environment runs an actor. By default, there is one host. */
+  runsActor?(environment: HostEnvironment, id: string): boolean;
 }
 
 let evicts = false;
@@ -48,13 +50,14 @@ export async function runDurable(
     const lastTaken = undefined as { event: AnyEventObject; key: string } | undefined;
     return { id, world, emitted: [] as string[], lastTaken };
   });
-  let host: ActorHost | undefined;
+  /** By actor ID. */
+  const hosts = new Map<string, ActorHost>();
   let crashesAfterCommit = false;
   let changeCount = 0;
 
   const kill = () => {
     for (const { world } of actors) world.isDown = true;
-    host?.stop();
+    for (const host of new Set(hosts.values())) host.stop();
   };
   const open = backend.prepare(machine, (environment, Host) => {
     const keep: HostEnvironment['keep'] = async (change, ...records) => {
@@ -67,7 +70,10 @@ export async function runDurable(
       if (crashesAfterCommit) kill();
     };
     for (const { world } of actors) world.isDown = false;
-    return (host = new Host({ ...environment, keep, clock, now: () => clock.now }));
+    const host = new Host({ ...environment, keep, clock, now: () => clock.now });
+    for (const { id } of actors)
+      if (backend.runsActor?.(environment, id) ?? true) hosts.set(id, host);
+    return host;
   });
 
   /** Waits until every actor's queue is empty. */
@@ -75,7 +81,14 @@ export async function runDurable(
     await flush();
     for (let count = -1; backend.usesIo && count !== changeCount; await flush()) {
       count = changeCount;
-      await Promise.all(actors.map(({ id }) => host?.serve({ type: 'wake', id }).catch(() => {})));
+      await Promise.all(
+        actors.map(({ id }) =>
+          hosts
+            .get(id)
+            ?.serve({ type: 'wake', id })
+            .catch(() => {}),
+        ),
+      );
     }
   }
 
