@@ -70,9 +70,7 @@ describe('release.mjs', () => {
     });
     const readme = read('README.md');
     expect(parseLinks('README.md', readme)).toEqual([]); // No relative links remain.
-    expect(readme).toContain(
-      '](https://ann.github.io/cluster/docs/how-to/step-through-a-run.html)',
-    );
+    expect(readme).toContain('](https://ann.github.io/cluster/docs/how-to/run-tests.html)');
     expect(readme).toContain('](https://ann.github.io/cluster/machines/)');
     expect(readme).toContain('](https://github.com/Ann/cluster/raw/v1.2.3/src/site/cluster.svg)');
   });
