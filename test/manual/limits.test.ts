@@ -65,7 +65,7 @@ const limits: Row[] = [
   ['Chain of events', 'MAX_HOPS'],
   ['Concurrent deliveries', 'outbox-dispatcher.ts:MAX_CONCURRENT_REQUESTS', 'SLOT_COUNT'],
   ['Time to find one page', 'PAGE_TIMEOUT_MS'],
-  ['a refused commit', 'committer.ts:RETRY_TIMEOUT_MS'],
+  ['a failed commit', 'committer.ts:RETRY_TIMEOUT_MS'],
   ['a backup waits', 'READER_TIMEOUT_MS'],
   ['Distinct outcomes', 'plan.ts:MAX_GROUPS'],
   ['Rejection reason', 'MAX_REASON_LENGTH'],

@@ -38,7 +38,7 @@ export interface PlayFlags {
   output?: string;
   /** A script to load when the page opens. */
   script?: string;
-  /** The node's own arguments. If there are none, those of the saved run apply. */
+  /** The node's own arguments. Defaults to the saved run's arguments. */
   args?: string[];
 }
 

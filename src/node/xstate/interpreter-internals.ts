@@ -151,7 +151,7 @@ export function setNodes(snapshot: Snapshot, nodes: AnyStateNode[]): void {
 export const getInterpreterScope = (actor: object) =>
   ((actor as Partial<InterpreterScope['self']>)._actorScope ?? {}) as InterpreterScope;
 
-/** Returns whether a scope is that of a running actor, rather than the inert one of `transition()`. */
+/** Returns whether a scope belongs to a running actor. The scope of `transition()` is inert. */
 export const isScopeRunning = (scope: InterpreterScope): boolean =>
   scope.self._actorScope === scope && isRunning(scope.self);
 

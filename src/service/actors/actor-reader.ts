@@ -47,7 +47,7 @@ export interface ActorStore {
   /** Present if other hosts run actors of the same machine. */
   readonly sharedLimits?: SharedLimits | undefined;
   /**
-   * Returns the actors after an ID, in order. It may omit those that fail the conditions.
+   * Returns the actors after an ID, in order. It may omit actors that fail the conditions.
    *
    * @param pageSize how many actors the caller probably needs
    */
@@ -66,7 +66,7 @@ export interface ReaderSettings {
   history: HistoryLimits;
 }
 
-/** What a read needs from the owner, which can be another node. */
+/** The calls that a read makes to the owner, which can be another node. */
 interface OwnerAccess {
   execute(command: Body): Promise<object>;
   /** Returns `undefined` unless this node is the owner. */
@@ -96,7 +96,7 @@ export class ActorReader {
     for (const { id, actor, emitted } of changes) this.#changeFeed.add(id, actor, emitted);
   }
 
-  /** Makes current and future long polls return at once. */
+  /** Makes current and future long polls return immediately. */
   stop(): void {
     this.#changeFeed.stop();
   }

@@ -33,7 +33,7 @@ export class Mailbox<Message> {
     this.#table = `${tables.schema}.messages`;
   }
 
-  /** @param isRoutine whether the message is periodic, so that it is no reason to poll faster */
+  /** @param isRoutine whether the message is periodic, in which case polling doesn't speed up */
   send(recipient: string, message: Message, isRoutine = false): void {
     if (!isRoutine) this.#activeAt = performance.now();
     const messages = this.#outgoing.get(recipient) ?? [];

@@ -85,7 +85,7 @@ export class Peers {
     return this.#owners.get(owner)?.isSilent ?? false;
   }
 
-  /** Returns why requests to an owner currently fail, if the database has said so. */
+  /** Returns why requests to an owner currently fail, if the database reported a reason. */
   getProblem(owner: string): string | undefined {
     return this.problem ?? this.#owners.get(owner)?.problem;
   }

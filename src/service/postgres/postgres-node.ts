@@ -80,7 +80,7 @@ export class PostgresNode {
 
   /** Serves a client's request. The response can be an error. */
   async request(client: string, body: Body): Promise<Body> {
-    // During a handover, long polls return at once. Without a delay, a watcher's loop would block the event loop.
+    // During a handover, long polls return immediately. Without a delay, a watcher's loop would block the event loop.
     if ((!this.#mayAcquire || this.#isHandingOver) && LONG_POLL.test(body.type))
       await delay(LEASE_POLL_MS);
     const source = `${this.#options.tables.processId} ${client}`;

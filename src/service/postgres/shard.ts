@@ -63,7 +63,7 @@ export class Shard {
     return this.owner ? this.#options.tables.processId : this.state.owner;
   }
 
-  /** Why events currently cannot be committed, if the database has said so. */
+  /** Why events currently cannot be committed, if the database reported a reason. */
   get problem(): string | undefined {
     return this.owner ? this.owner.problem : this.#options.getForwardingProblem(this.state.owner);
   }

@@ -25,7 +25,7 @@ const protocol = defineProtocol({
   call: request({ ...kindField, values }),
 });
 
-/** What a node does for one kind of event. */
+/** Generates a node's reaction to one kind of event. */
 function generateRule(random: Random, features: Features, index: number) {
   const isMessage = index < KINDS;
   const maybe = (chance: number) => random.below(1) < chance;

@@ -16,7 +16,7 @@ test('the first reads after an upgrade return migrated actors, also those that w
   const dataDir = mkdtempSync(join(tmpdir(), 'maelstate-upgrade-'));
   const options = { dataDir, log: () => {}, totalTimeoutMs: 60_000 };
   const ids = ['1', '2', '3'];
-  /** Starts a version, and reads all actors at once. */
+  /** Starts a version, and reads all actors concurrently. */
   const readWith = async (state: string, renamed = {}) => {
     const orders = await serve({ default: createOrder(state), renamed }, options);
     const actors = await Promise.all(ids.map((id) => orders.get(id)));

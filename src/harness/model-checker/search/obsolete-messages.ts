@@ -21,7 +21,7 @@ import { TakenTransitions } from './taken-transitions.ts';
 /** The result for a message that can change its receiver, reach a client, or get varying replies. */
 const HAS_EFFECT = -1;
 
-/** What a message does `now`, or what it does `again` after the node has handled one copy. */
+/** Selects a message's effect `now`, or its effect `again` after the node has handled one copy. */
 type Query = 'now' | 'again';
 
 /** Evaluates queries about all future states of a node, and remembers what it assumed. */

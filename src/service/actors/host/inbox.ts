@@ -70,7 +70,7 @@ export class InboxRouter {
   }
 
   addEvent(id: string, effectEvent: EffectEvent): void {
-    // Each promise settles in a microtask of its own.
+    // Each promise settles in a separate microtask.
     if (effectEvent.event.type.startsWith('xstate.promise.')) this.#open.delete(id);
     this.#add(id, (inbox) => inbox.addEvent(effectEvent));
   }

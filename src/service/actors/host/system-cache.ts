@@ -40,7 +40,7 @@ const PROMISE_RESULTS: Record<string, 'done' | 'error' | undefined> = {
 /** A command that the host executes in an actor's queue. */
 export type HostCommand = ActorCommand | RejectionCommand;
 
-/** What a step commits besides the actor. */
+/** Data that a step commits together with the actor. */
 export interface StepOptions {
   /** The command being served, which may create the actor. If it makes the machine fail, nothing is written. */
   command?: HostCommand;
@@ -49,7 +49,7 @@ export interface StepOptions {
   deliveryUpdates?: DeliveryUpdates | undefined;
 }
 
-/** The storage back end refused an actor's record for good, for example because of a constraint. */
+/** The storage back end permanently rejected an actor's record, for example because of a constraint. */
 export class RejectedWriteError extends Error {}
 
 /**

@@ -11,7 +11,7 @@ import { Inbox, type InboxRouter } from './inbox.ts';
 import { logRateLimited } from './rate-limited-log.ts';
 import { RejectedWriteError, type StepOptions, type SystemCache } from './system-cache.ts';
 
-/** How many expired timers of one actor get a write of their own. The rest fire together. */
+/** How many expired timers of one actor get a separate write. The rest fire together. */
 const MAX_TIMER_STEPS = 100;
 
 /** The first and the longest delay before a step is repeated while storage is unavailable. */
@@ -124,11 +124,11 @@ export class TurnRunner {
     return true;
   }
 
-  /** Processes the events that side effects have sent, each in a step of its own. */
+  /** Processes the events that side effects have sent, one per step. */
   async processInbox(turn: Turn): Promise<void> {
     const { id, inbox } = turn;
     for (let count = 0; !inbox.isEmpty; count++) {
-      // An endless exchange must not lock out requests, such as the one that deletes the actor.
+      // An endless exchange must not lock out requests, such as a request to delete the actor.
       if (count === MAX_STEPS) return this.#inboxes.enqueue(id, inbox.takeAll());
       const { effectEvent, context, completedTasks } = inbox.takeStep();
       await this.#runInContext(context, () => this.#deliver(turn, effectEvent, completedTasks));
@@ -173,7 +173,7 @@ export class TurnRunner {
   }
 
   /**
-   * Runs a step that no command triggered, unless the actor is gone. Nobody else would retry such a
+   * Runs a step that no command triggered, unless the actor is gone. No client retries such a
    * step, so it is repeated while storage is unavailable. Returns the error if the step fails.
    */
   async #runInternalStep(turn: Turn, update: ActorUpdate): Promise<unknown> {

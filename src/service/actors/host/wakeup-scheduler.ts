@@ -30,7 +30,7 @@ export class WakeupScheduler {
    * Schedules an actor's wakeup, replacing any previous one. If `at` is omitted, cancels the
    * wakeup.
    *
-   * @param contexts They are kept here because they must outlast the actor's cached system.
+   * @param contexts Stored here because they must outlast the actor's cached system.
    */
   set(id: string, at?: number, contexts?: TimerContexts): void {
     const { clock, now } = this.#environment;

@@ -89,7 +89,7 @@ export interface LineageEntry {
 }
 
 /**
- * A restart of an actor's work. A numeric `role` is the number of actors that went on trial
+ * A restart of an actor's work. A numeric `role` is the number of actors that were tried
  * together, or 0 if that is unknown.
  */
 export type Restart = readonly [process: string, role: 'watched' | 'passed' | number];

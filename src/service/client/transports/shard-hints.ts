@@ -4,7 +4,7 @@ import { memoizeByName } from '../../../node/wire/memoize-by-name.ts';
 const RECHECK_MS = 1000;
 const RECHECK_AFTER_FAILURE_MS = 10_000;
 
-/** Computes `getSlot` with Web Crypto. A page without HTTPS lacks that, and then ignores the hints. */
+/** Computes `getSlot` with Web Crypto. Pages without HTTPS have no Web Crypto and ignore the hints. */
 const computeSlot = memoizeByName(async (id) => {
   const digest = await globalThis.crypto?.subtle?.digest('SHA-256', new TextEncoder().encode(id));
   return digest && new DataView(digest).getUint8(0) % 16;
@@ -28,7 +28,7 @@ export class ShardHints {
     return this.#owners.length > 0 && this.#recheckAt.length > 1;
   }
 
-  /** Returns the index of the address that probably owns an actor, or of one that may. */
+  /** Returns the index of the address that probably owns an actor, or else of a possible owner. */
   async choose(id: string): Promise<number | undefined> {
     const slot = await computeSlot(id);
     if (slot === undefined) return undefined;

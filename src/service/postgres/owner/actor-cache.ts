@@ -6,7 +6,7 @@ const OVERHEAD_BYTES = 4000;
 /** The stored record, and the live XState objects that the host keeps for it. */
 const COPIES = 3;
 
-/** What the table holds for one ID. */
+/** The stored row for one ID. */
 export interface StoredRow {
   actor: PersistedActor | undefined;
   /** The size of the row's data. */

@@ -7,8 +7,8 @@ import { createTakeoverError } from './committer.ts';
 const RETRY_MS = 100;
 
 /**
- * Renews the lease until `signal` is aborted. If renewals fail but the database shows that nobody
- * has taken over, such as while it is read-only, this process stays the owner.
+ * Renews the lease until `signal` is aborted. If renewals fail but the database shows that no other
+ * process has taken over, such as while it is read-only, this process stays the owner.
  *
  * @throws Error if another process took over, or if the database was unreachable for the duration of a lease
  */
@@ -34,7 +34,7 @@ export async function keepLease(
     delayMs = RETRY_MS;
     const current = await lease.read().catch((error: DatabaseError) => error);
     if (!(current instanceof Error) && current.holder !== processId) throw createTakeoverError();
-    // Nobody can take over while the table is locked.
+    // No process can take over while the table is locked.
     if (!(current instanceof Error) || current.code === LOCK_TIMEOUT) unreachableSince = undefined;
     else if (unreachableSince === undefined) unreachableSince = performance.now();
     else if (performance.now() - unreachableSince > lease.durationMs) throw current;

@@ -31,7 +31,7 @@ export interface LeaseState {
   token: number;
 }
 
-/** What a process learns when it takes the lease. Times are in milliseconds since the Unix epoch. */
+/** The result of taking the lease. Times are in milliseconds since the Unix epoch. */
 export interface Takeover {
   seq: number;
   header: string | null;

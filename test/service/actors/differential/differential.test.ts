@@ -18,7 +18,7 @@ test(
   async () => {
     const { failure, steps, excused } = await compareSeeds(memoryBackend, FIRST_SEED, MACHINES);
     expect(failure).toBeUndefined();
-    // Guards against a generator whose machines end at once, or that documented differences explain away.
+    // Guards against a generator whose machines end immediately, or that documented differences explain away.
     expect(steps).toBeGreaterThan(4 * MACHINES);
     expect(excused.length).toBeLessThan(1 + MACHINES / 50);
   },

@@ -7,7 +7,7 @@ import { Random } from '../../../../src/harness/cluster/time/random.ts';
 
 export const EVENT_TYPES = ['A', 'B', 'C', 'D'];
 
-/** The logic of a child. `build-machine.ts` says what each kind does. */
+/** The logic of a child. `build-machine.ts` implements each kind. */
 export interface LogicSpec {
   kind: (typeof LOGIC_KINDS)[number];
   event: string;

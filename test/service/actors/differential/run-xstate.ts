@@ -5,7 +5,7 @@ import { describeValue, normalize } from './build-logic.ts';
 import type { Case } from './generate-case.ts';
 import { bindContext, currentRequest, type Invocation, TestClock, World, worlds } from './world.ts';
 
-/** What is compared after the start and after each step. */
+/** The values to compare after the start and after each step. */
 export interface Observation {
   /** The error message, if the actor failed or rejected an event. Nothing else is compared then. */
   failure?: string;

@@ -63,7 +63,7 @@ export interface Invocation {
 
 /**
  * Everything outside the machine: its clock, a record of its side effects, and the moment at which
- * they run. This class runs them at once, because a durable actor defers them by itself.
+ * they run. This class runs them immediately, because a durable actor defers them by itself.
  */
 export class World {
   readonly clock: TestClock;

@@ -47,7 +47,7 @@ writeFileSync(
   await serve(order).then((orders) => orders.close(), (error) => console.log('rejected:', error.message));`,
 );
 
-/** Replaces a text in XState's source, and runs Node.js in the project. */
+/** Replaces a string in XState's source, and runs Node.js in the project. */
 function runWithPatch(from: string, to: string, ...args: string[]) {
   const dist = 'xstate/dist';
   for (const file of readdirSync(join(root, 'node_modules', dist)).filter((name) =>

@@ -69,7 +69,7 @@ export class EffectQueue {
     if (actor.committed.subscribers?.size) this.count++;
   }
 
-  /** Notifies listeners at once, because promises, callbacks, and observables emit between steps. */
+  /** Notifies listeners immediately, because promises, callbacks, and observables emit between steps. */
   emitNow(actor: SystemActor, event: AnyEventObject): void {
     for (const run of this.#state.address(actor.committed, { kind: 'emit', value: event })) run();
   }
