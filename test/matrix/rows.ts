@@ -16,8 +16,8 @@ export interface Row extends Pick<Feature, 'group' | 'options' | 'bounds'> {
   /** The name of a built-in workload, or the path of a custom one. */
   workload: string;
   nodeCount: number;
-  /** The duration and request rate for real processes, if the defaults are too low. */
-  load?: { timeLimit: number; rate: number };
+  /** Flags for the test with real processes. */
+  load?: { timeLimit?: number; rate?: number; consistencyModels?: string };
   /** The module of an example node. */
   file?: string;
   createBuggyNode?: () => VerifiedCluster['node'];
@@ -46,6 +46,7 @@ const exampleSettings: Record<string, Partial<Row>> = {
   'shared-counter': { workload: 'g-counter', group: "Maelstrom's services" },
   'simple-gossip': { workload: 'broadcast' },
   'txn-list-append': onRaft,
+  'txn-rw-register': { load: { consistencyModels: 'read-committed' } },
 };
 
 async function loadExample(file: string): Promise<Row[]> {
