@@ -55,7 +55,7 @@ const listStates = (machine: AnyStateMachine) =>
 /** Each tool passes for a node that it supports, and throws its reason for any other. */
 const tools: Record<string, (row: LoadedRow) => Promise<void> | void> = {
   async Simulator({ subject: { node, options, workload }, nodeCount, load }) {
-    const test = { node, options, workload, nodeCount, timeLimit: 2, rate: load ? 20 : 5 };
+    const test = { node, options, workload, nodeCount, timeLimit: 2, rate: load?.rate ? 20 : 5 };
     const { valid, summary, history } = await simulate(test);
     if (valid !== true) throw new Error(summary);
     expect(history.map(({ type }) => type)).toContain('ok');
