@@ -89,7 +89,8 @@ describeOnPostgres('actors that are loaded on demand', () => {
 
   /** Leaves the tables as if an earlier release had written them. */
   const removeAdditions = () =>
-    query(`DROP TABLE @.wakeups, @.idempotency_keys, @.schema_additions; DROP FUNCTION @.write_changes;
+    query(`DROP TABLE @.wakeups, @.idempotency_keys, @.permits, @.schema_additions;
+      DROP FUNCTION @.write_changes;
       UPDATE @.machines SET header = header::jsonb - '{isIndexed,migratedTo}'::text[]`);
 
   test('respond to random requests, lists, and counts like actors in memory', async () => {
