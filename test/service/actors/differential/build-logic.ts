@@ -87,7 +87,10 @@ export function buildLogic(spec: LogicSpec): AnyActorLogic {
         if (!hub) return undefined;
         const controller = new AbortController();
         waitFor(hub, ({ context }) => context.count >= 2 * period, controller).then(
-          () => settle(() => resolve('seen')),
+          () => {
+            world.onWaitEnd();
+            settle(() => resolve('seen'));
+          },
           () => {},
         );
         return () => controller.abort();

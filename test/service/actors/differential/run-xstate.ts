@@ -21,6 +21,7 @@ export interface Observation {
 export type Excuse =
   | 'parallel eventless transitions after a restore'
   | 'a child outlived its parent'
+  | 'one step resolved two waitFor calls'
   | 'XState entered an invalid set of states';
 
 export function describeMachineState({ value, status, output, context }: any): string {
@@ -37,7 +38,9 @@ export const flush = () => new Promise<void>((resolve) => setImmediate(resolve))
  */
 class DeferringWorld extends World {
   hasParallelEventless = false;
+  hasSimultaneousWaits = false;
   onStepEnd = () => {};
+  #endedWaits = 0;
   #effects: { run(): void; isPersisted: boolean }[] = [];
   readonly #invocations = new Map<AnyActorRef, Invocation>();
   readonly #sends: (() => void)[] = [];
@@ -63,8 +66,13 @@ class DeferringWorld extends World {
     this.#lastEventless = { step, state };
   }
 
+  override onWaitEnd(): void {
+    this.hasSimultaneousWaits ||= ++this.#endedWaits > 1;
+  }
+
   /** Runs side effects and processes their events. */
   drain(): void {
+    this.#endedWaits = 0;
     for (;;) {
       this.onStepEnd();
       for (let effect; (effect = this.#effects.shift());) effect.run();
@@ -195,6 +203,7 @@ export async function runXState(
     wasRestored ||= ['crash', 'restart', 'reject'].includes(step?.kind ?? '');
     if (wasRestored && world.hasParallelEventless)
       excuse ??= 'parallel eventless transitions after a restore';
+    if (world.hasSimultaneousWaits) excuse ??= 'one step resolved two waitFor calls';
     results.push({ observation, excuse });
     if (snapshot.status !== 'active') break;
   }

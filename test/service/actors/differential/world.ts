@@ -99,6 +99,9 @@ export class World {
   /** Called whenever the guard of an eventless transition passes. */
   onEventless(_actor: string, _state: string, _count: number): void {}
 
+  /** Called whenever a `waitFor` call resolves. */
+  onWaitEnd(): void {}
+
   /** Starts an invocation, and returns a function that stops it. */
   invoke(invocation: Invocation): () => void {
     this.runEffect(() => this.start(invocation));
