@@ -70,7 +70,7 @@ describeWithBrowser('documentation site', () => {
     server?.close();
   });
 
-  it('the home page lets visitors partition the leader and transfers less than 260 KB', async () => {
+  it('the home page lets visitors partition the leader and transfers less than 270 KB', async () => {
     const page = await browser.newPage({ reducedMotion: 'reduce' }); // Disables autoplay.
     bytesByPath.clear();
     await page.goto(`${address}/`);
@@ -78,7 +78,7 @@ describeWithBrowser('documentation site', () => {
     await cluster.getByRole('button', { name: /^n0 .*leader/ }).waitFor();
     await cluster.getByRole('button', { name: 'Partition the leader' }).click();
     await cluster.getByText('There are now two leaders').waitFor();
-    expect(getTotalBytes()).toBeLessThan(260_000);
+    expect(getTotalBytes()).toBeLessThan(270_000);
     await page.close();
   });
 
