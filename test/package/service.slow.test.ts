@@ -14,17 +14,18 @@ import { UserFolder } from './user-folder.ts';
 
 /**
  * The source of a script in which three workers compete for one lock and print the history of their
- * operations.
+ * operations. They stop when the file `done` appears.
  */
 const clients = `
+import { existsSync } from 'node:fs';
 import { connect } from 'maelstate/client';
 import locks from './locks.ts';
 const client = await connect(locks, { nats: process.env.NATS_URL, cluster: 'prod' });
 const operations: object[] = [];
-const end = performance.now() + 12_000;
+const end = performance.now() + 120_000;
 async function work(owner: string) {
   let process = owner;
-  for (let f: 'acquire' | 'release' = 'acquire'; performance.now() < end; ) {
+  for (let f: 'acquire' | 'release' = 'acquire'; performance.now() < end && !existsSync('done'); ) {
     const call = performance.now();
     const operation = { process, input: { f, lock: 'a', owner }, call };
     const result = await client[f]({ lock: 'a', owner }).catch((error) => error);
@@ -67,14 +68,14 @@ describeOnNats('a lock service that runs from the installed package', () => {
     const source = readFileSync(join(import.meta.dirname, '../../machines/locks/locks.ts'), 'utf8');
     folder.write('locks.ts', source);
     folder.write('clients.ts', clients);
-    const start = (id: string) => {
+    const start = async (id: string) => {
       const clusterArgs = `--nats ${server.url} --cluster prod --id ${id} --nodes n0,n1,n2`;
-      return folder.start('maelstate', ...`run locks.ts ${clusterArgs} --data-dir data`.split(' '));
+      const args = `run locks.ts ${clusterArgs} --data-dir data`.split(' ');
+      const node = folder.start('maelstate', ...args);
+      await new Promise((resolve) => node.stderr?.once('data', resolve));
+      return node;
     };
-    const nodes = ['n0', 'n1', 'n2'].map(start);
-    await Promise.all(
-      nodes.map((node) => new Promise((resolve) => node.stderr?.once('data', resolve))),
-    );
+    const nodes = await Promise.all(['n0', 'n1', 'n2'].map(start));
 
     const output = folder.run(
       `NATS_URL=${server.url} node --import maelstate/typescript clients.ts`,
@@ -83,8 +84,10 @@ describeOnNats('a lock service that runs from the installed package', () => {
       await delay(2500);
       nodes[index]?.kill('SIGKILL');
       await delay(500);
-      nodes[index] = start(id);
+      nodes[index] = await start(id); // Otherwise, the next kill could leave no majority.
     }
+    await delay(2500);
+    folder.write('done', '');
     const operations: TimedOperation<LockInput, never>[] = JSON.parse(await output);
     for (const node of nodes) node.kill('SIGKILL');
 
