@@ -42,7 +42,7 @@ export function forceTransitions(
     reenter: false,
     eventType: FORCED_EVENT_TYPE,
   }));
-  // XState asks the snapshot's machine for transitions, and the fast interpreter leaves a snapshot
+  // XState gets transitions from the snapshot's machine, and the fast interpreter leaves a snapshot
   // of another machine to XState.
   const getTransitionData: (
     ...args: Parameters<AnyStateMachine['getTransitionData']>

@@ -186,7 +186,7 @@ export class ActorReader {
     if (!actor) throw createActorNotFoundError(id);
     const state = this.#store.state as HostedActorsState;
     const details = toActorDetails(this.#settings.machine, actor);
-    // During a rolling deployment, the owner can be in a state that this node's machine lacks.
+    // During a rolling deployment, the owner can be in a state that this node's machine doesn't have.
     if (isAwake && details.status === 'waiting' && !details.waits) details.status = 'active';
     const dispatcher = this.#owner.getDispatcher();
     const undelivered = listUndeliveredOfSender(state, id, MAX_UNDELIVERED_IN_DETAILS, dispatcher);

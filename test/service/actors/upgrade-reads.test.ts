@@ -12,7 +12,7 @@ const createOrder = (state: string) =>
     states: { [state]: { on: { pay: 'paid' } }, paid: {} },
   });
 
-test('the first reads after an upgrade return migrated actors, also those that were blocked', async () => {
+test('the first reads after an upgrade return migrated actors, including blocked actors', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'maelstate-upgrade-'));
   const options = { dataDir, log: () => {}, totalTimeoutMs: 60_000 };
   const ids = ['1', '2', '3'];

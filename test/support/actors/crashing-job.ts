@@ -6,7 +6,7 @@ import { fromPromise, setup } from 'xstate';
 function misbehave(how: string): true {
   if (existsSync(process.env['FIXED'] ?? '')) return true;
   process.stderr.write('misbehaving\n');
-  // The signal comes from another process, like that of the kernel's OOM killer.
+  // The signal comes from another process, as it does from the kernel's OOM killer.
   if (how === 'kill') execFileSync('sh', ['-c', `kill -9 ${process.pid}`]);
   else execFileSync('sleep', ['8']);
   return true;

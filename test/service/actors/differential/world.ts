@@ -34,7 +34,7 @@ export class TestClock {
 
   readonly clearTimeout = (timer: TestTimer): void => void this.#timers.delete(timer);
 
-  /** Returns the next timer that is due by `end`. Of simultaneous timers, those of machines come first. */
+  /** Returns the next timer that is due by `end`. In a tie, a machine's timer comes first. */
   peek(end: number): TestTimer | undefined {
     let next: TestTimer | undefined;
     for (const timer of this.#timers) {
