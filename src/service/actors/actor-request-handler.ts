@@ -5,7 +5,7 @@ import type { Body } from '../../node/wire/message.ts';
 import { ActorReader, type ActorStore } from './actor-reader.ts';
 import { type ActorRequestBody, isOwnerRequest, type OwnerRequest } from './actor-requests.ts';
 import { createNotOwnerError, validateActorRequest } from './errors.ts';
-import type { HostEnvironment } from './host/host-environment.ts';
+import type { Keep } from './host/actor-writer.ts';
 import type { DeliveryUpdates, PersistedChange } from './stored-state.ts';
 import { OwnerSession, type ServiceSettings } from './owner-session.ts';
 import { buildSampleRequests, describeMachine } from './queries/describe-machine.ts';
@@ -103,7 +103,7 @@ export class ActorRequestHandler {
   }
 
   /** Starts running the actors on this node, which must have claimed `token` in the store. */
-  startActors(store: ActorStore, token: number, keep: HostEnvironment['keep']): OwnerSession {
+  startActors(store: ActorStore, token: number, keep: Keep): OwnerSession {
     const { log, folder, shard } = this.#backend;
     const { name, registry, addresses } = this.#settings;
     const sendToService = (machine: string, body: Body) =>

@@ -2,7 +2,8 @@ import type { Body } from '../../node/wire/message.ts';
 import type { ActorStore, ReaderSettings } from './actor-reader.ts';
 import type { OwnerRequest } from './actor-requests.ts';
 import { ActorHost } from './host/actor-host.ts';
-import type { HostEnvironment } from './host/host-environment.ts';
+import { createActorWriter } from './host/actor-writer.ts';
+import type { HostOptions } from './host/host-environment.ts';
 import type { HostedActorsState, PersistedChange } from './stored-state.ts';
 import type { ServiceAddress } from './messaging/addresses.ts';
 import { decodeSentEvent } from './messaging/delivery.ts';
@@ -13,14 +14,14 @@ import type { OutboxUpdate } from './store/deliveries.ts';
 
 /** Settings that come from the machine module and the command line. */
 export interface ServiceSettings
-  extends ReaderSettings, Pick<HostEnvironment, 'retentionMs' | 'callMetrics'> {
+  extends ReaderSettings, Pick<HostOptions, 'retentionMs' | 'callMetrics'> {
   /** Locates the services that run other machines. */
   registry: ServiceRegistry;
   /** The services in other processes. */
   addresses: ReadonlyMap<string, ServiceAddress>;
 }
 
-interface SessionEnvironment extends Pick<HostEnvironment, 'keep' | 'log' | 'folder'> {
+interface SessionEnvironment extends Pick<HostOptions, 'keep' | 'log' | 'folder'> {
   store: ActorStore;
   token: number;
   sendToService(machine: string, body: Body): Promise<object>;
@@ -51,12 +52,13 @@ export class OwnerSession {
       now: () => store.now(),
       log,
     });
+    const writer = createActorWriter(keep);
     this.dispatcher = new OutboxDispatcher({
       machine: settings.name,
       ask: sendToService,
       settle: async (id, delivery, problem) => {
         if (problem === undefined) {
-          await keep(undefined, undefined, { settled: [{ id, key: delivery.key }] });
+          await writer.recordDeliveries({ settled: [{ id, key: delivery.key }] });
           return true;
         }
         log(

@@ -34,14 +34,14 @@ export async function handleActorCommand(
     return { ...(await receiveDelivery(command, environment, runStep)), delivery: command.key };
   }
   if (command.type === 'refused') return notifyUndelivered(command, environment, runStep);
-  const { machine, module, state, keep, now } = environment;
+  const { machine, module, state, writer, now } = environment;
   const { id } = command;
   const actor = state().actors.get(id);
   const previousResult = findPreviousResult(idempotencyRecord, state(), now);
   // If an earlier attempt was unhandled and created no actor, there is no state to return, so
   // process the event again.
   if (previousResult?.taken || (previousResult && actor)) {
-    await keep();
+    await writer.confirmOwnership();
     return respondToDuplicate(command, environment, previousResult);
   }
   if (command.type === 'start') {
@@ -59,7 +59,7 @@ export async function handleActorCommand(
   if (!actor) throw createActorNotFoundError(id);
   if (command.type === 'wake') return toActorView(machine, await runStep(() => false));
   if (command.type === 'audit') {
-    await keep();
+    await writer.confirmOwnership();
     return auditActor(machine, id, actor, now());
   }
   if (command.type === 'retry') {
@@ -74,7 +74,7 @@ export async function handleActorCommand(
       `Cannot retry actor "${id}" because it has not failed. Its status is "${status}"${detail}.`,
     );
   }
-  if (getActorStatus(machine, actor) !== 'active') await keep({ id, ...idempotencyRecord });
+  if (getActorStatus(machine, actor) !== 'active') await writer.deleteActor(id, idempotencyRecord);
   else {
     const stopping = runStep((system) => {
       system.handle({ at: now(), event: STOP_EVENT });
@@ -85,7 +85,7 @@ export async function handleActorCommand(
       return { status: 'error' };
     });
     // The actor failed while stopping, so delete it.
-    if (status === 'error') await keep({ id, ...idempotencyRecord });
+    if (status === 'error') await writer.deleteActor(id, idempotencyRecord);
   }
   return { isGone: !state().actors.get(id) };
 }

@@ -89,23 +89,23 @@ export async function receiveDelivery(
   environment: HostEnvironment,
   runStep: ActorStepRunner,
 ): Promise<DeliveryResponse> {
-  const { name, machine, module, state, keep, now } = environment;
+  const { name, machine, module, state, writer, now } = environment;
   const { id, key, stream, number, from, sessionId } = command;
   const sent = decodePayload(command) as AnyEventObject;
   const arrival = { stream, number, from: from.machine, type: String(sent?.type) };
   const previous = findPreviousResponse(state(), command);
   if (previous) {
-    await keep(); // Confirm that this node is still the owner.
+    await writer.confirmOwnership();
     return previous;
   }
   const reject = async (reason: string): Promise<DeliveryResponse> => {
     const refusal = reason.slice(0, MAX_REASON_LENGTH);
-    await keep(undefined, undefined, { arrivals: [{ ...arrival, refusal }] });
+    await writer.recordDeliveries({ arrivals: [{ ...arrival, refusal }] });
     return { refused: refusal };
   };
   const type = renameDeliveredEvent(arrival.type, command, machine, module?.renamed);
   if (type === null) {
-    await keep(undefined, undefined, { arrivals: [{ ...arrival, isIgnored: true }] });
+    await writer.recordDeliveries({ arrivals: [{ ...arrival, isIgnored: true }] });
     return { taken: false };
   }
   const isRenamed = type !== arrival.type;
@@ -163,7 +163,7 @@ export async function receiveDelivery(
       return await reject(
         `Actor ${name}/${id} does not exist, and its initial state does not handle "${event.type}"`,
       );
-    await keep(undefined, undefined, { arrivals: [{ ...arrival, isIgnored: true }] });
+    await writer.recordDeliveries({ arrivals: [{ ...arrival, isIgnored: true }] });
     return { taken };
   } catch (error) {
     if (error instanceof MigrationBlockedError) return { waits: `${name}/${id}: ${error.message}` };
@@ -188,7 +188,7 @@ const handlesUndelivered = (logic: unknown) =>
  */
 export async function notifyUndelivered(
   { id, delivery, problem }: RejectionCommand,
-  { machine, state, keep, now }: HostEnvironment,
+  { machine, state, writer, now }: HostEnvironment,
   runStep: ActorStepRunner,
 ): Promise<{ isOver: boolean }> {
   const { key, from, to } = delivery;
@@ -215,6 +215,6 @@ export async function notifyUndelivered(
     });
   }
   const next = { ...delivery, problem };
-  if (!wasHandled) await keep(undefined, undefined, { settled: [{ id, key, next }] });
+  if (!wasHandled) await writer.recordDeliveries({ settled: [{ id, key, next }] });
   return { isOver: true };
 }

@@ -138,7 +138,7 @@ export class SystemCache {
     wasApplied: boolean,
     { command, receipt, deliveryUpdates }: StepOptions = {},
   ): Promise<AnyMachineSnapshot> {
-    const { name, state, isFull, version, keep, now, log } = this.#environment;
+    const { name, state, isFull, version, writer, now, log } = this.#environment;
     const before = state().actors.get(id);
     const mayArriveAgain = command?.type === 'send' && command.repeated_after_ms !== undefined;
     const unhandledRecord =
@@ -163,17 +163,17 @@ export class SystemCache {
         change.sent = this.#sequencer.createDeliveries(events, sender, now(), command, version?.());
         change.sent.forEach(({ key }, index) => deliveryContexts.set(key, sent[index]?.context));
       }
-      const written = keep(
-        Object.assign(change, wasApplied && receipt),
-        unhandledRecord,
-        wasApplied ? deliveryUpdates : undefined,
-      );
+      const written = writer.commitStep({
+        change: Object.assign(change, wasApplied && receipt),
+        unhandled: unhandledRecord,
+        deliveries: wasApplied ? deliveryUpdates : undefined,
+      });
       try {
         await written;
       } catch (error) {
         throw isRpcError(error) ? error : new RejectedWriteError(getErrorMessage(error));
       }
-    } else await keep(undefined, unhandledRecord);
+    } else await writer.commitStep({ unhandled: unhandledRecord });
     if (hasFailed) {
       const where = stringifyStateValue(snapshot.value);
       log(

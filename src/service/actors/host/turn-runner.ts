@@ -199,7 +199,7 @@ export class TurnRunner {
   /** Logs why an actor can't continue. A blocked migration is also stored, so that every node can report it. */
   async #report(id: string, error: unknown): Promise<void> {
     if (this.#systems.hasStopped) return;
-    const { state, keep, log } = this.#environment;
+    const { state, writer, log } = this.#environment;
     const outcome =
       error instanceof RejectedWriteError ? 'A step was not stored' : 'Actor cannot continue';
     const text = `${outcome}: ${getErrorMessage(error)}`;
@@ -208,7 +208,7 @@ export class TurnRunner {
     const stored = state().actors.get(id);
     if (!stored || stored.waits === error.message) return;
     const actor = { ...stored, version: stored.version + 1, waits: error.message };
-    await keep({ id, actor }).catch(() => {}); // The write fails if ownership has moved.
+    await writer.replaceActor(id, actor).catch(() => {}); // The write fails if ownership has moved.
   }
 
   #exists(id: string): boolean {

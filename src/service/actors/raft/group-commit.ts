@@ -1,6 +1,6 @@
 import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
-import type { HostEnvironment } from '../host/host-environment.ts';
+import type { Keep } from '../host/actor-writer.ts';
 import type { PersistedChange, DeliveryUpdates } from '../stored-state.ts';
 import { MAX_BATCH_LENGTH, measureChange, sumLengths } from '../change-size.ts';
 import type { IdempotencyRecord } from '../host/idempotency.ts';
@@ -23,7 +23,7 @@ export type BatchWriter = (changes: PersistedChange[], others: BatchMetadata) =>
 export function createGroupCommit(
   write: BatchWriter,
   getStoredActor: (id: string) => PersistedActor | undefined,
-): HostEnvironment['keep'] {
+): Keep {
   let batch:
     | { changes: PersistedChange[]; others: BatchMetadata; written: Promise<void> }
     | undefined;

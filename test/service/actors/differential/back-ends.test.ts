@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { ServeOptions } from 'maelstate/service';
 import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
-import type { HostEnvironment } from '../../../../src/service/actors/host/host-environment.ts';
+import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
 import type { Owner } from '../../../../src/service/postgres/owner/owner.ts';
 import { getShardIndex } from '../../../../src/service/postgres/shards/layout.ts';
 import { eventually } from '../../../support/postgres/account.ts';
@@ -21,7 +21,7 @@ const TIMEOUT_MS = 120_000 + 10_000 * MACHINES;
 // Only the host's clock and crash points are replaced. Requests and writes take their real paths.
 let createHost: CreateHost;
 jest.unstable_mockModule('../../../../src/service/actors/host/actor-host.ts', () => ({
-  ActorHost: function (environment: HostEnvironment) {
+  ActorHost: function (environment: HostOptions) {
     return createHost(environment, ActorHost);
   },
 }));

@@ -1,5 +1,5 @@
 import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
-import type { HostEnvironment } from '../../../../src/service/actors/host/host-environment.ts';
+import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
 import type { HostedActorsState } from '../../../../src/service/actors/stored-state.ts';
 import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions.ts';
 import { toActorDetails } from '../../../../src/service/actors/queries/actor-view.ts';
@@ -16,7 +16,7 @@ export const memoryBackend: Backend = {
       (state = actorStore.service.apply(state, { token: 0, ...command })
         .state as HostedActorsState);
     apply({ type: 'run', ...serializeMachineVersion(machine, {}) });
-    const keep: HostEnvironment['keep'] = async (change) => {
+    const keep: HostOptions['keep'] = async (change) => {
       await undefined;
       if (change) apply({ type: 'keep', changes: [change] });
     };

@@ -1,6 +1,6 @@
 import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import type { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
-import type { HostEnvironment } from '../../../../src/service/actors/host/host-environment.ts';
+import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
 import type { ActorDetails } from '../../../../src/service/actors/queries/follow-actor.ts';
 import { ActorSystem } from '../../../../src/service/actors/system/actor-system.ts';
 import { normalize } from './build-logic.ts';
@@ -17,7 +17,7 @@ export interface Service {
 }
 
 /** Creates the actor host of a service, with the test's clock and crash points. */
-export type CreateHost = (environment: HostEnvironment, Host: typeof ActorHost) => ActorHost;
+export type CreateHost = (environment: HostOptions, Host: typeof ActorHost) => ActorHost;
 
 export interface Backend {
   /** Returns a function that starts a service for a machine, each time on the same storage. */
@@ -25,7 +25,7 @@ export interface Backend {
   /** Whether a commit takes more than microtasks. */
   usesIo: boolean;
   /** Returns whether the host with this environment runs an actor. By default, there is one host. */
-  runsActor?(environment: HostEnvironment, id: string): boolean;
+  runsActor?(environment: HostOptions, id: string): boolean;
 }
 
 let evicts = false;
@@ -60,7 +60,7 @@ export async function runDurable(
     for (const host of new Set(hosts.values())) host.stop();
   };
   const open = backend.prepare(machine, (environment, Host) => {
-    const keep: HostEnvironment['keep'] = async (change, ...records) => {
+    const keep: HostOptions['keep'] = async (change, ...records) => {
       await environment.keep(change, ...records);
       if (change) changeCount++;
       const emitted = (change?.emitted ?? []) as object[];

@@ -171,13 +171,13 @@ export class CrashLoopGuard {
   async #write(id: string, stored: PersistedActor, restarts: PersistedActor['restarts']) {
     const { restarts: _, ...fields } = stored;
     const actor = { ...fields, version: stored.version + 1, ...(restarts && { restarts }) };
-    await this.#keep(id, actor);
+    await this.#replaceActor(id, actor);
   }
 
   /** If the database permanently rejects the actor's row, the actor's next step reports that. */
-  async #keep(id: string, actor: PersistedActor): Promise<void> {
+  async #replaceActor(id: string, actor: PersistedActor): Promise<void> {
     try {
-      await this.#environment.keep({ id, actor });
+      await this.#environment.writer.replaceActor(id, actor);
     } catch (error) {
       if (isRpcError(error)) throw error;
     }
@@ -186,7 +186,7 @@ export class CrashLoopGuard {
   async #fail(id: string, stored: PersistedActor): Promise<true> {
     const message = `The process exited or stalled ${MAX_STRIKES} times in a row right after it restarted this actor's promises, callbacks, actions, or timers`;
     const { machine, now, log } = this.#environment;
-    await this.#keep(id, buildFailedActor(machine, stored, new Error(message), now()));
+    await this.#replaceActor(id, buildFailedActor(machine, stored, new Error(message), now()));
     const where = stringifyStateValue(stored.value);
     log(
       `${id}: Actor failed in state "${where}" and stays failed until you retry or delete it: ${message}`,
