@@ -59,7 +59,7 @@ export class EffectRunner {
    * without running it.
    */
   run({ key, actor, name, fail, run }: SideEffect): Promise<void> {
-    const { log } = this.#environment;
+    const { logActor } = this.#environment;
     const cause = this.#exitRecords.take(key);
     if (cause !== undefined) {
       fail(
@@ -70,7 +70,11 @@ export class EffectRunner {
       return Promise.resolve();
     }
     const onExit = (exitCause: number | string) => {
-      log(`${actor}: "${name}" is terminating the process ${formatExitCause(exitCause)}`, 'error');
+      logActor(
+        actor,
+        `"${name}" is terminating the process ${formatExitCause(exitCause)}`,
+        'error',
+      );
       thisProcess.wasTerminatedByWork = true;
       this.#exitRecords.add(key, exitCause);
     };

@@ -6,7 +6,7 @@ const WINDOW_MS = 3600 * 1000;
 
 /** The current rate-limit window for each message, tracked separately for each logger. */
 const windowsByLogger = new WeakMap<
-  HostEnvironment['log'],
+  HostEnvironment['logActor'],
   Map<string, { since: number; times: number }>
 >();
 
@@ -15,20 +15,21 @@ const windowsByLogger = new WeakMap<
  * trigger the same message in thousands of actors.
  */
 export function logRateLimited(
-  { log, now }: Pick<HostEnvironment, 'log' | 'now'>,
+  { logActor, now }: Pick<HostEnvironment, 'logActor' | 'now'>,
   actorId: string,
   message: string,
   level: Level,
 ): void {
-  const windows = windowsByLogger.get(log) ?? new Map<string, { since: number; times: number }>();
-  windowsByLogger.set(log, windows);
+  const windows =
+    windowsByLogger.get(logActor) ?? new Map<string, { since: number; times: number }>();
+  windowsByLogger.set(logActor, windows);
   const previous = windows.get(message);
   const isNewWindow = !previous || now() - previous.since > WINDOW_MS;
   const { since, times } = isNewWindow
     ? { since: now(), times: 1 }
     : { ...previous, times: previous.times + 1 };
   windows.set(message, { since, times });
-  if (times <= MAX_LINES_PER_WINDOW) log(`${actorId}: ${message}`, level);
+  if (times <= MAX_LINES_PER_WINDOW) logActor(actorId, message, level);
   else if (times === MAX_LINES_PER_WINDOW + 1)
-    log(`${actorId} and others: ${message} (suppressing repeats for up to 1 hour)`, level);
+    logActor(`${actorId} and others`, `${message} (suppressing repeats for up to 1 hour)`, level);
 }

@@ -99,7 +99,7 @@ export class SystemCache {
   load(id: string, command?: HostCommand): ActorSystem {
     if (this.hasStopped) throw createNotOwnerError();
     const environment = this.#environment;
-    const { name, machine, state, log } = environment;
+    const { name, machine, state, logActor } = environment;
     const stored = state().actors.get(id);
     const isRetried = command?.type === 'retry';
     const cached = stored && this.#cache.get(id);
@@ -119,7 +119,7 @@ export class SystemCache {
         this.#inboxes.addEvent(id, effectEvent);
       },
       completeTask: (task) => this.#inboxes.addCompletedTask(id, task),
-      log: (text, level) => log(`${id}: ${text}`, level),
+      log: (text, level) => logActor(id, text, level),
     };
     if (!stored) return createSystem(host, environment, command);
     if (isRetried) return restoreSystem(host, environment, stored, { isRetried });
@@ -138,7 +138,7 @@ export class SystemCache {
     wasApplied: boolean,
     { command, receipt, deliveryUpdates }: StepOptions = {},
   ): Promise<AnyMachineSnapshot> {
-    const { name, state, isFull, version, writer, now, log } = this.#environment;
+    const { name, state, isFull, version, writer, now, logActor } = this.#environment;
     const before = state().actors.get(id);
     const mayArriveAgain = command?.type === 'send' && command.repeated_after_ms !== undefined;
     const unhandledRecord =
@@ -176,8 +176,9 @@ export class SystemCache {
     } else await writer.commitStep({ unhandled: unhandledRecord });
     if (hasFailed) {
       const where = stringifyStateValue(snapshot.value);
-      log(
-        `${id}: Actor failed in state "${where}" and stays failed until you retry or delete it: ${describeError(snapshot.error)}`,
+      logActor(
+        id,
+        `Actor failed in state "${where}" and stays failed until you retry or delete it: ${describeError(snapshot.error)}`,
         'error',
       );
     }
@@ -188,7 +189,7 @@ export class SystemCache {
 
   /** Schedules the actor's next wakeup, caches the actor, and starts its side effects. */
   #afterCommit(id: string, inbox: Inbox, system: ActorSystem, storedActor: PersistedActor): void {
-    const { machine, now, log } = this.#environment;
+    const { machine, now, logActor } = this.#environment;
     const effects = system.afterCommit(now());
     const { dueAt } = system;
     const contexts = dueAt === undefined ? undefined : system.timerContexts;
@@ -204,7 +205,7 @@ export class SystemCache {
         try {
           this.#runInContext(context, run);
         } catch (error) {
-          log(`${id}: Subscriber failed: ${getErrorMessage(error)}`, 'error');
+          logActor(id, `Subscriber failed: ${getErrorMessage(error)}`, 'error');
         }
       }
     });

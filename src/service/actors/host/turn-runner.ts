@@ -199,11 +199,11 @@ export class TurnRunner {
   /** Logs why an actor can't continue. A blocked migration is also stored, so that every node can report it. */
   async #report(id: string, error: unknown): Promise<void> {
     if (this.#systems.hasStopped) return;
-    const { state, writer, log } = this.#environment;
+    const { state, writer, logActor } = this.#environment;
     const outcome =
       error instanceof RejectedWriteError ? 'A step was not stored' : 'Actor cannot continue';
     const text = `${outcome}: ${getErrorMessage(error)}`;
-    if (!(error instanceof MigrationBlockedError)) return log(`${id}: ${text}`, 'error');
+    if (!(error instanceof MigrationBlockedError)) return logActor(id, text, 'error');
     logRateLimited(this.#environment, id, text, 'error');
     const stored = state().actors.get(id);
     if (!stored || stored.waits === error.message) return;

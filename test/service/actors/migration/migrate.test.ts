@@ -75,7 +75,8 @@ test('the log names at most 10 actors that are blocked for the same reason', asy
 
 test('logRateLimited limits each message separately and resets after an hour', () => {
   const logged: string[] = [];
-  const environment = { log: (text: string) => void logged.push(text), now: () => now };
+  const logActor = (id: string, text: string) => void logged.push(`${id}: ${text}`);
+  const environment = { logActor, now: () => now };
   let now = 0;
   for (let id = 0; id < 20; id++) logRateLimited(environment, `${id}`, 'it waits', 'error');
   expect(logged).toHaveLength(11);

@@ -185,11 +185,12 @@ export class CrashLoopGuard {
 
   async #fail(id: string, stored: PersistedActor): Promise<true> {
     const message = `The process exited or stalled ${MAX_STRIKES} times in a row right after it restarted this actor's promises, callbacks, actions, or timers`;
-    const { machine, now, log } = this.#environment;
+    const { machine, now, logActor } = this.#environment;
     await this.#replaceActor(id, buildFailedActor(machine, stored, new Error(message), now()));
     const where = stringifyStateValue(stored.value);
-    log(
-      `${id}: Actor failed in state "${where}" and stays failed until you retry or delete it: ${message}`,
+    logActor(
+      id,
+      `Actor failed in state "${where}" and stays failed until you retry or delete it: ${message}`,
       'error',
     );
     return true;
