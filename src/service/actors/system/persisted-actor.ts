@@ -55,8 +55,8 @@ export interface PersistedActor {
   /** The reason why the actor's migration is blocked, if it is. */
   waits?: string | undefined;
   /**
-   * The due time of the next timer, in milliseconds since the Unix epoch. It is 0 if a promise or
-   * action must be restarted after a process restart.
+   * The due time of the next timer, in milliseconds since the Unix epoch. It is `WAKE_ON_TAKEOVER`
+   * while a promise, callback, observable, or action is running.
    */
   dueAt?: number | undefined;
   /** The time at which a finished actor will be deleted. */
@@ -76,6 +76,13 @@ export interface PersistedActor {
   text: string;
 }
 
+/** The stored due time of an actor that a new owner must wake immediately. */
+export const WAKE_ON_TAKEOVER = 0;
+
+/** Returns whether an actor has a side effect that a new owner must restart. */
+export const hasRunningWork = (actor: PersistedActor | undefined): boolean =>
+  actor?.dueAt === WAKE_ON_TAKEOVER;
+
 /** One machine version in an actor's lineage. */
 export interface LineageEntry {
   /** The machine's `version`, or an empty string if it has none. */
@@ -90,7 +97,7 @@ export interface LineageEntry {
 
 /**
  * A restart of an actor's work. A numeric `role` is the number of actors that were tried
- * together, or 0 if that is unknown.
+ * together, or `UNKNOWN_GROUP`.
  */
 export type Restart = readonly [process: string, role: 'watched' | 'passed' | number];
 

@@ -1,6 +1,7 @@
 import type { AnyStateMachine } from 'xstate';
 import {
   deserializeActorState,
+  hasRunningWork,
   type PersistedActor,
   type Restart,
   serializeActorState,
@@ -24,19 +25,29 @@ const GROUP_COUNT = 4;
 export type Restarts = readonly Restart[];
 export type Role = Restart[1];
 
-const count = (restarts: Restarts, wanted: Role) =>
-  restarts.filter(([, role]) => role === wanted).length;
+/** The role of a trial that starts immediately, together with an unknown number of other actors. */
+const UNKNOWN_GROUP = 0;
 
-export const countStrikes = (restarts: Restarts): number => count(restarts, 1);
+/** Returns the number of actors in a trial, or `undefined` if the role doesn't say. */
+const getGroupSize = (role: Role | undefined): number | undefined =>
+  typeof role === 'number' && role !== UNKNOWN_GROUP ? role : undefined;
+
+/** A crash counts against an actor only if the actor was on trial alone. */
+const isStrike = (role: Role): boolean => getGroupSize(role) === 1;
+
+const count = (restarts: Restarts, matches: (role: Role) => boolean) =>
+  restarts.filter(([, role]) => matches(role)).length;
+
+export const countStrikes = (restarts: Restarts): number => count(restarts, isStrike);
 
 export const getTrialMs = (restarts: Restarts): number =>
-  Math.min(FIRST_TRIAL_MS * 2 ** count(restarts, 'passed'), WATCH_MS);
+  Math.min(FIRST_TRIAL_MS * 2 ** count(restarts, (role) => role === 'passed'), WATCH_MS);
 
 /** Returns the role in which work restarts immediately, or `undefined` if the actor is a suspect. */
 export function getImmediateRole(restarts: Restarts): Role | undefined {
   if (restarts.length < FREE_RESTARTS) return 'watched';
   // A longer trial shows whether the last one was too short.
-  return restarts.at(-1)?.[1] === 'passed' ? 0 : undefined;
+  return restarts.at(-1)?.[1] === 'passed' ? UNKNOWN_GROUP : undefined;
 }
 
 /** Replaces the records of all trials since the last passed one, which removes the strikes. */
@@ -51,15 +62,14 @@ export function markAsPassed(restarts: Restarts): Restarts | undefined {
  * counts too, because a machine may time out and then invoke the promise again.
  */
 export function keepsRestarts(before: PersistedActor, next: PersistedActor, now: number): boolean {
-  return (next.dueAt ?? Infinity) <= (before.dueAt === 0 ? now + WATCH_MS : now);
+  return (next.dueAt ?? Infinity) <= (hasRunningWork(before) ? now + WATCH_MS : now);
 }
 
 /** Divides suspects into groups for their next trial, the least suspicious first. */
 export function divideSuspects(suspects: ReadonlyMap<string, Restarts>): string[][] {
   const byLastSize = new Map<number, string[]>();
   for (const [id, restarts] of suspects) {
-    const role = restarts.at(-1)?.[1];
-    const size = typeof role === 'number' && role > 0 ? role : Infinity;
+    const size = getGroupSize(restarts.at(-1)?.[1]) ?? Infinity;
     const peers = byLastSize.get(size) ?? [];
     byLastSize.set(size, peers);
     peers.push(id);
