@@ -34,7 +34,7 @@ const MAX_FORWARDED_IDS = 10_000;
 export interface ActorBackend {
   log: Log;
   /** The node's data directory, if it has one. */
-  folder?: string | undefined;
+  directory?: string | undefined;
   /** Why requests fail at the moment, if a prompt retry would not help. */
   getProblem?(): string | undefined;
   /** Present if this handler serves one shard. `route` serves a command for an actor of any shard. */
@@ -104,13 +104,13 @@ export class ActorRequestHandler {
 
   /** Starts running the actors on this node, which must have claimed `token` in the store. */
   startActors(store: ActorStore, token: number, keep: Keep): OwnerSession {
-    const { log, folder, shard } = this.#backend;
+    const { log, directory, shard } = this.#backend;
     const { name, registry, addresses } = this.#settings;
     const sendToService = (machine: string, body: Body) =>
       machine === name
         ? (shard?.route ?? this.#execute)(body)
         : registry.ask(machine, addresses, body);
-    const environment = { store, token, keep, log, folder, sendToService };
+    const environment = { store, token, keep, log, directory, sendToService };
     return (this.#session = new OwnerSession(this.#settings, environment));
   }
 

@@ -14,14 +14,14 @@ import type { OutboxUpdate } from './store/deliveries.ts';
 
 /** Settings that come from the machine module and the command line. */
 export interface ServiceSettings
-  extends ReaderSettings, Pick<HostOptions, 'retentionMs' | 'callMetrics'> {
+  extends ReaderSettings, Pick<HostOptions, 'retentionMs' | 'promiseMetrics'> {
   /** Locates the services that run other machines. */
   registry: ServiceRegistry;
   /** The services in other processes. */
   addresses: ReadonlyMap<string, ServiceAddress>;
 }
 
-interface SessionEnvironment extends Pick<HostOptions, 'keep' | 'log' | 'folder'> {
+interface SessionEnvironment extends Pick<HostOptions, 'keep' | 'log' | 'directory'> {
   store: ActorStore;
   token: number;
   sendToService(machine: string, body: Body): Promise<object>;
@@ -36,12 +36,12 @@ export class OwnerSession {
   readonly #environment: SessionEnvironment;
 
   constructor(settings: ServiceSettings, environment: SessionEnvironment) {
-    const { store, token, keep, log, folder, sendToService } = environment;
+    const { store, token, keep, log, directory, sendToService } = environment;
     this.token = token;
     this.#environment = environment;
     this.host = new ActorHost({
       ...settings,
-      folder,
+      directory,
       source: store.source,
       sharedLimits: store.sharedLimits,
       state: () => store.state as HostedActorsState,

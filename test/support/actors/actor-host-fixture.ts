@@ -42,8 +42,8 @@ export class ActorHostFixture {
   machine: AnyStateMachine;
   module: MachineModule;
   retentionMs: number | undefined;
-  folder: string | undefined;
-  callMetrics: PromiseMetrics | undefined;
+  directory: string | undefined;
+  promiseMetrics: PromiseMetrics | undefined;
   host!: ActorHost;
   #state = actorStore.service.initial as ReplicatedActorsState;
   #generation = 0;
@@ -113,8 +113,8 @@ export class ActorHostFixture {
       machine: this.machine,
       module: this.module,
       retentionMs: this.retentionMs,
-      folder: this.folder,
-      callMetrics: this.callMetrics,
+      directory: this.directory,
+      promiseMetrics: this.promiseMetrics,
       state: () => this.#state,
       keep: async (change, untaken) => {
         await this.#writeGate;

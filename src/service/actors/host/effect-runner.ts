@@ -36,8 +36,8 @@ export class EffectRunner {
 
   constructor(environment: HostEnvironment) {
     this.#environment = environment;
-    this.#metrics = environment.callMetrics ?? new PromiseMetrics();
-    this.#exitRecords = new ProcessExitRecords(environment.folder);
+    this.#metrics = environment.promiseMetrics ?? new PromiseMetrics();
+    this.#exitRecords = new ProcessExitRecords(environment.directory);
   }
 
   /** Starts a promise, or queues it if its concurrency limit is reached. */

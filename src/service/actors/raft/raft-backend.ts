@@ -65,7 +65,13 @@ export class RaftBackend implements Sidecar, ActorStore {
     this.#node = node;
     this.#machineVersion = storage.machineVersion;
     this.#history = history;
-    this.#handler = storage.createHandler({ log, folder, now, isPeer: isNode, forward: ask });
+    this.#handler = storage.createHandler({
+      log,
+      directory: folder,
+      now,
+      isPeer: isNode,
+      forward: ask,
+    });
     this.#handler.setStore(this);
   }
 

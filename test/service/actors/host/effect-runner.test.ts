@@ -40,7 +40,7 @@ function createShop() {
     },
   });
   const fixture = new ActorHostFixture(machine);
-  fixture.callMetrics = new PromiseMetrics();
+  fixture.promiseMetrics = new PromiseMetrics();
   return { fixture, charges, ids: () => charges.map(({ id }) => id) };
 }
 
@@ -60,7 +60,7 @@ test('promises above the concurrency limit are queued and start in the order of 
   expect(ids()).toEqual(['a', 'b', 'd']);
 
   charges.length = 0;
-  fixture.callMetrics = new PromiseMetrics();
+  fixture.promiseMetrics = new PromiseMetrics();
   fixture.restart();
   await fixture.pass(0);
   expect(ids()).toEqual(['b', 'd']);
@@ -68,7 +68,7 @@ test('promises above the concurrency limit are queued and start in the order of 
   await fixture.pass(0);
   expect(ids()).toEqual(['b', 'd', 'e']);
   expect(fixture.view('b')).toMatchObject({ value: 'dunning' });
-  expect(fixture.callMetrics?.getCounters('charge')).toMatchObject({
+  expect(fixture.promiseMetrics?.getCounters('charge')).toMatchObject({
     done: 0,
     error: 1,
     running: 2,
@@ -133,7 +133,7 @@ test.each([
       states: { idle: { on: { go: 'working' } }, working: { invoke: { src: 'work' } } },
     });
     const fixture = new ActorHostFixture(machine);
-    fixture.folder = directory;
+    fixture.directory = directory;
     fixture.restart();
     await fixture.send('guilty', { type: 'go' });
     expect(fixture.logs).toEqual([`guilty: "work" is terminating the process ${cause}`]);
