@@ -21,6 +21,7 @@ import { toActorDetails } from './queries/actor-view.ts';
 import { ChangeFeed } from './queries/change-feed.ts';
 import { type ActorGroup, countActors } from './queries/count-actors.ts';
 import { DEFAULT_LIST_LIMIT, listActors, type ListedActors } from './queries/list-actors.ts';
+import { getClientAddress } from './reply-address.ts';
 import { deserializeActorState, type PersistedActor } from './system/persisted-actor.ts';
 import { getActorStatus } from './system/states.ts';
 import { withDisplayLimit } from './values/display.ts';
@@ -75,11 +76,11 @@ interface OwnerAccess {
 
 /** Serves the requests that need the store but not the actor host: reads, watches, and maintenance. */
 export class ActorReader {
+  readonly changeFeed: ChangeFeed;
   readonly #settings: ReaderSettings;
   readonly #store: ActorStore;
   readonly #owner: OwnerAccess;
   readonly #log: Log;
-  readonly #changeFeed: ChangeFeed;
   /** The `list`, `resend`, and `drop` requests in progress. */
   readonly #slowRequests = new Map<string, Promise<object>>();
 
@@ -88,17 +89,17 @@ export class ActorReader {
     this.#store = store;
     this.#owner = owner;
     this.#log = log;
-    this.#changeFeed = new ChangeFeed(settings.machine, (id) => store.state?.actors.get(id));
+    this.changeFeed = new ChangeFeed(settings.machine, (id) => store.state?.actors.get(id));
   }
 
   /** Reports committed changes to watchers. */
   publish(changes: readonly PersistedChange[]): void {
-    for (const { id, actor, emitted } of changes) this.#changeFeed.add(id, actor, emitted);
+    for (const { id, actor, emitted } of changes) this.changeFeed.add(id, actor, emitted);
   }
 
   /** Makes current and future long polls return immediately. */
   stop(): void {
-    this.#changeFeed.stop();
+    this.changeFeed.stop();
   }
 
   handle(source: string, request: ActorRequestBody): Promise<object> {
@@ -112,7 +113,7 @@ export class ActorReader {
     switch (request.type) {
       case 'list':
         return this.#runOnce(
-          [source, { ...request, repeated_after_ms: 0, first_incomplete: 0 }],
+          [getClientAddress(source), { ...request, repeated_after_ms: 0, first_incomplete: 0 }],
           () => this.#list(request),
         );
       case 'count': {
@@ -128,11 +129,12 @@ export class ActorReader {
       case 'resend':
       case 'drop':
         return this.#runOnce(
-          [source, request.msg_id, request.type, request.id, request.delivery],
+          [getClientAddress(source), request.msg_id, request.type, request.id, request.delivery],
           () => resendOrDrop(request, store, this.#log),
         );
       case 'erase':
         await store.commit('forget');
+        this.changeFeed.eraseDeleted();
         return {};
       case 'get':
         return this.#get(request.id);
@@ -140,12 +142,12 @@ export class ActorReader {
         return this.#readHistory(request);
       case 'latest':
         await this.#catchUpIfMissing(request.since.map(([id]) => id));
-        return this.#changeFeed.latest(request.since);
+        return this.changeFeed.latest(request.since);
       case 'watch':
         if (request.state !== undefined) assertStateExists(machine, request.state as StateValue);
         if (request.since === undefined) await this.#readCurrent(request.id);
         else await this.#catchUpIfMissing([request.id]);
-        return this.#changeFeed.after(request.id, request.since);
+        return this.changeFeed.after(request.id, request.since);
       default:
         throw new RpcError('not-supported', `"${request.type}" is not a request for actors`);
     }
@@ -198,9 +200,12 @@ export class ActorReader {
 
   async #readHistory({ id, as, since }: ActorRequestBody & { type: 'history' }): Promise<object> {
     const { name, machine, history } = this.#settings;
-    if (!(await this.#readCurrent(id)).actor) throw createActorNotFoundError(id);
+    const { actor } = await this.#readCurrent(id);
+    if (!actor) throw createActorNotFoundError(id);
     // The oldest record only supplies the state before the others.
-    const records = history.events > 0 ? await this.#store.readHistory(id, history.events + 1) : [];
+    const stored = history.events > 0 ? await this.#store.readHistory(id, history.events + 1) : [];
+    // A node that missed a deletion still has the records of an earlier actor with this ID.
+    const records = stored.filter((record) => record.actor.beganAt === actor.beganAt);
     return withDisplayLimit(() =>
       as === 'test'
         ? { test: historyToTest(machine, name, id, records) }

@@ -12,6 +12,13 @@ import { LONG_POLL_MS, type LatestChanges, type WatchResponse } from './follow-a
 const MAX_CHANGES = 1000;
 const MAX_LENGTH = 4_000_000;
 
+interface BufferedChange extends Pick<PersistedChange, 'id' | 'emitted'> {
+  actor: PersistedActor;
+  /** The size of the change in characters. */
+  length: number;
+  isDeleted?: boolean;
+}
+
 /**
  * Buffers recent actor changes for long-polling clients. Each client sends the last version that it
  * saw, so the node stores no per-client cursor. A slow client may miss evicted changes, but it
@@ -20,7 +27,7 @@ const MAX_LENGTH = 4_000_000;
 export class ChangeFeed {
   readonly #machine: AnyStateMachine;
   readonly #getActor: (id: string) => PersistedActor | undefined;
-  readonly #recent: (PersistedChange & { actor: PersistedActor })[] = [];
+  #recent: BufferedChange[] = [];
   #length = 0;
   /** Callbacks of waiting requests, by the actor's id. */
   readonly #waiting = new Map<string, Set<() => void>>();
@@ -34,12 +41,21 @@ export class ChangeFeed {
 
   /** Records a change and wakes the actor's watchers. `actor` is omitted for a deletion. */
   add(id: string, actor?: PersistedActor, emitted?: Json): void {
-    if (actor) this.#recent.push({ id, actor, emitted });
-    this.#length += actor?.text.length ?? 0;
+    if (actor) {
+      const length = id.length + actor.text.length + (JSON.stringify(emitted)?.length ?? 0);
+      this.#recent.push({ id, actor, emitted, length });
+      this.#length += length;
+    } else for (const change of this.#recent) change.isDeleted ||= change.id === id;
     while (this.#recent.length > MAX_CHANGES || this.#length > MAX_LENGTH) {
-      this.#length -= this.#recent.shift()?.actor.text.length ?? 0;
+      this.#length -= this.#recent.shift()?.length ?? 0;
     }
     for (const notify of this.#waiting.get(id) ?? []) notify();
+  }
+
+  /** Discards the changes of deleted actors. */
+  eraseDeleted(): void {
+    this.#recent = this.#recent.filter(({ isDeleted }) => !isDeleted);
+    this.#length = this.#recent.reduce((sum, { length }) => sum + length, 0);
   }
 
   /**
@@ -47,9 +63,10 @@ export class ChangeFeed {
    * actor, returns its last buffered state, if any. Waits up to 2 seconds for a change.
    */
   async latest(since: readonly (readonly [id: string, version: number])[]): Promise<LatestChanges> {
+    const versions = new Map(since); // A repeated ID must not repeat the actor in the response.
     const collectChanges = () => {
       const response: Required<LatestChanges> = { changes: [], gone: [] };
-      for (const [id, version] of since) {
+      for (const [id, version] of versions) {
         const isDeleted = this.#wasDeleted(id, version);
         const recent = isDeleted
           ? this.#getBufferedChanges(id, version).at(-1)?.actor
@@ -65,7 +82,7 @@ export class ChangeFeed {
     };
     const response = withDisplayLimit(collectChanges);
     if (response.changes.length + response.gone.length > 0) return response;
-    await this.#waitForChange(since.map(([id]) => id));
+    await this.#waitForChange([...versions.keys()]);
     return withDisplayLimit(collectChanges);
   }
 
@@ -80,13 +97,15 @@ export class ChangeFeed {
 
   /**
    * Returns the buffered changes of the actor instance that had this version. Version 0 means the
-   * current instance.
+   * current instance. Once an ID is reused, the changes of earlier instances are never returned,
+   * because the ID may now belong to another user.
    */
   #getBufferedChanges(id: string, version: number) {
     const current = this.#getActor(id);
-    const isSameInstance = ({ beganAt = 0 }: PersistedActor) =>
-      version > 0 ? beganAt < version : beganAt === current?.beganAt;
-    return this.#recent.filter((change) => change.id === id && isSameInstance(change.actor));
+    const changes = this.#recent.filter((change) => change.id === id);
+    const { beganAt } = current ?? changes.at(-1)?.actor ?? {};
+    const isWatched = version > 0 ? (beganAt ?? 0) < version : current !== undefined;
+    return isWatched ? changes.filter(({ actor }) => actor.beganAt === beganAt) : [];
   }
 
   /** Completes all pending long polls at shutdown. */

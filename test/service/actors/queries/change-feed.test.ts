@@ -46,3 +46,56 @@ test('ChangeFeed reports a deleted actor whose changes it no longer has', async 
   expect(await changes.latest([['a', 5]])).toEqual({ changes: [], gone: ['a'] });
   expect(await changes.after('a', 5)).toEqual({ changes: [], hasEnded: true });
 });
+
+/** Creates a change feed whose actor `a` the test writes directly. Its context is `{ note }`. */
+function createWritableFeed() {
+  let current: PersistedActor | undefined;
+  const feed = new ChangeFeed(counter, () => current);
+  const write = (beganAt: number, version: number, note: string, emitted?: string) => {
+    const snapshot = { status: 'active', value: {}, context: { note } };
+    const text = JSON.stringify({ snapshot, timers: [] });
+    feed.add('a', (current = { beganAt, version, status: 'active', value: {}, text }), emitted);
+  };
+  const remove = () => feed.add('a', (current = undefined));
+  const read = async (since: number) =>
+    JSON.stringify([await feed.after('a', since), await feed.latest([['a', since]])]);
+  return { feed, write, remove, read };
+}
+
+test('ChangeFeed stops replaying a deleted actor once its ID is reused', async () => {
+  const { feed, write, remove, read } = createWritableFeed();
+  write(10, 11, 'first');
+  write(10, 12, 'secret');
+  remove();
+  expect(await read(11)).toContain('secret');
+  write(20, 21, 'second');
+  expect(await feed.after('a', 11)).toEqual({ changes: [], hasEnded: true });
+  expect(await feed.latest([['a', 11]])).toEqual({ changes: [], gone: ['a'] });
+  for (const since of [0, 10.5, 20.5]) expect(await read(since)).not.toContain('secret');
+  remove();
+  for (const since of [10.5, 11, 20.5]) expect(await read(since)).not.toContain('secret');
+});
+
+test('ChangeFeed erases the changes of deleted actors only', async () => {
+  const { feed, write, remove, read } = createWritableFeed();
+  write(10, 11, 'secret');
+  write(10, 12, 'last');
+  feed.eraseDeleted();
+  expect(await read(10.5)).toContain('secret');
+  remove();
+  feed.eraseDeleted();
+  expect(await feed.after('a', 10.5)).toEqual({ changes: [], hasEnded: true });
+});
+
+test('ChangeFeed counts emitted events toward its size limit', async () => {
+  const { feed, write } = createWritableFeed();
+  for (let version = 1; version <= 10; version++) write(0, version, '', 'x'.repeat(900_000));
+  expect((await feed.after('a', 0)).changes.map(({ version }) => version)).toEqual([7, 8, 9, 10]);
+});
+
+test('ChangeFeed reports an actor once if a request repeats its ID', async () => {
+  const { feed, write } = createWritableFeed();
+  write(10, 11, 'first');
+  const { changes } = await feed.latest(Array.from({ length: 3 }, () => ['a', 0]));
+  expect(changes).toHaveLength(1);
+});
