@@ -1,8 +1,8 @@
 import { errorCodes } from '../../../node/wire/error-codes.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import type { Traffic } from '../../actors/messaging/traffic.ts';
-import { LONG_POLL_MS, type UndeliveredEvent } from '../../actors/queries/follow-actor.ts';
+import { LONG_POLL_MS } from '../../actors/queries/follow-actor.ts';
 import { getShardIndex } from './layout.ts';
+import { type Broadcast, concat, getRoute } from './routes.ts';
 
 /** One shard, wherever it runs. */
 export interface RoutedShard {
@@ -21,8 +21,6 @@ interface Poll {
 
 const isError = ({ type }: Body) => type === 'error';
 const hasChanges = ({ changes, gone }: Body) => [changes, gone].flat().some(Boolean);
-const concat = <Item>(responses: Body[], field: string) =>
-  responses.flatMap((response) => (response[field] ?? []) as unknown as Item[]);
 
 /** Sends a request to the shard of its actor, or to every shard, and combines the responses. */
 export class ShardRouter {
@@ -36,20 +34,20 @@ export class ShardRouter {
 
   handle(source: string, body: Body): Promise<Body> {
     const shards = this.#shards;
-    const { type, id } = body;
     if (shards.length === 1) return (shards[0] as RoutedShard).handle(source, body);
-    if (type === 'latest') return this.#poll(source, body);
-    if (/^(count|erase)$/.test(type) || (/^(undelivered|resend|drop)$/.test(type) && !id))
-      return this.#broadcast(source, body);
-    // Any shard can list the actors, because they are in one table.
+    const { type, id } = body;
+    const route = getRoute(type);
+    if (route === 'poll') return this.#poll(source, body);
+    if (typeof route === 'object' && !(route.byActorIfId && id))
+      return this.#broadcast(source, body, route);
     const shard =
-      typeof id === 'string'
-        ? shards[getShardIndex(id, shards.length)]
-        : (shards.find(({ isLocal }) => isLocal) ?? shards.find(({ isAvailable }) => isAvailable));
+      route === 'anyShard'
+        ? (shards.find(({ isLocal }) => isLocal) ?? shards.find(({ isAvailable }) => isAvailable))
+        : shards[getShardIndex(id as string, shards.length)];
     return (shard ?? (shards[0] as RoutedShard)).handle(source, body);
   }
 
-  async #broadcast(source: string, body: Body): Promise<Body> {
+  async #broadcast(source: string, body: Body, { combine }: Broadcast): Promise<Body> {
     const responses = await Promise.all(
       this.#shards.map((shard) => shard.handle(source, { ...body })),
     );
@@ -58,14 +56,7 @@ export class ShardRouter {
       const hadEffect = responses.some(({ events }) => typeof events === 'number' && events > 0);
       return hadEffect ? { ...error, code: errorCodes.timeout } : error;
     }
-    const combined: Record<string, unknown> = responses.reduce<object>(addCounts, {}) as Body;
-    if (body.type === 'undelivered') {
-      combined['events'] = concat<UndeliveredEvent>(responses, 'events')
-        .toSorted((a, b) => Date.parse(a.sentAt) - Date.parse(b.sentAt))
-        .slice(0, Number(body['limit'] ?? 100));
-    }
-    if (combined['traffic']) combined['traffic'] = addTraffic(concat(responses, 'traffic'));
-    return combined as Body;
+    return { type: `${body.type}_ok`, ...combine(responses, body) };
   }
 
   /**
@@ -103,25 +94,4 @@ export class ShardRouter {
     this.#polls.set(key, poll);
     return poll;
   }
-}
-
-/** Adds the numbers in two responses, at any depth. Of other values, it keeps the second. */
-function addCounts(sum: object, next: object): object {
-  const members = new Map<string, unknown>(Object.entries(sum));
-  for (const [name, value] of Object.entries(next)) {
-    const earlier = members.get(name);
-    if (typeof earlier === 'number') members.set(name, earlier + value);
-    else if (typeof earlier !== 'object' || Array.isArray(value)) members.set(name, value);
-    else members.set(name, addCounts(earlier as object, value));
-  }
-  return Object.fromEntries(members);
-}
-
-function addTraffic(counts: readonly Traffic[]): Traffic[] {
-  const sums = new Map<string, Traffic>();
-  for (const traffic of counts) {
-    const key = JSON.stringify([traffic.way, traffic.machine, traffic.event]);
-    sums.set(key, { ...traffic, count: traffic.count + (sums.get(key)?.count ?? 0) });
-  }
-  return [...sums.keys()].toSorted().map((key) => sums.get(key) as Traffic);
 }
