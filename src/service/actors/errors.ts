@@ -6,7 +6,12 @@ import type { MachineModule } from './machine-module.ts';
 import { unpack, type PayloadFields, decodePayload } from './serialization.ts';
 import type { PersistedActor } from './system/persisted-actor.ts';
 import { getErrorMessage } from './system/side-effects.ts';
-import { stringifyStateValue, parseStatePath, getStateTags } from './system/states.ts';
+import {
+  stringifyStateValue,
+  parseStatePath,
+  getStateTags,
+  listEventTypes,
+} from './system/states.ts';
 import { checkExpansion } from './values/expansion.ts';
 import { ValueError } from './values/properties.ts';
 import { ROUTE_EVENT_TYPE } from '../../node/xstate/internals.ts';
@@ -140,11 +145,12 @@ function checkPackedValues({
 /** @throws RpcError if the request names an unknown machine or event type, or has an invalid packed value */
 export function validateActorRequest(
   name: string,
-  { events }: AnyStateMachine,
+  definition: AnyStateMachine,
   body: { type: string; machine?: string } & PayloadFields,
 ): void {
   checkPackedValues(body);
   const { machine = name, type } = body;
+  const events = listEventTypes(definition);
   const getEventTypes = () =>
     events.filter(
       (eventType) => eventType === ROUTE_EVENT_TYPE || !eventType.startsWith('xstate.'),

@@ -2,6 +2,7 @@ import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import { type Chart, readChart } from '../../../node/statechart/chart.ts';
 import type { Samples } from '../machine-module.ts';
 import { encodePayload } from '../serialization.ts';
+import { listEventTypes } from '../system/states.ts';
 import { getStateNodesById } from '../../../node/xstate/internals.ts';
 
 /** The description of a machine that the web console displays. */
@@ -17,7 +18,7 @@ export function describeMachine(machine: AnyStateMachine): MachineDescription {
   const states = [...getStateNodesById(machine).values()];
   return {
     chart: readChart(machine),
-    events: machine.events.filter((type) => !/^(xstate|maelstate)\.|\*/.test(type)),
+    events: listEventTypes(machine).filter((type) => !/^(xstate|maelstate)\.|\*/.test(type)),
     tags: [...new Set(states.flatMap(({ tags }) => tags))],
   };
 }
@@ -34,7 +35,7 @@ export function buildSampleRequests(
   samples: Samples = {},
 ): { types: string[]; sends: object[]; starts: object[] } {
   const { events = [], inputs = [] } = samples as { events?: AnyEventObject[]; inputs?: unknown[] };
-  const bareEvents = machine.events
+  const bareEvents = listEventTypes(machine)
     .filter((type) => !/^xstate\.|\*/.test(type) && events.every((event) => event.type !== type))
     .map((type) => ({ type }));
   const allEvents = [...events, ...bareEvents];

@@ -1,0 +1,48 @@
+import { expect, test } from '@jest/globals';
+import { createMachine, sendTo } from 'xstate';
+import { startActors } from 'maelstate/testing';
+
+const createPayment = (ignored: object) =>
+  createMachine({
+    id: 'payment',
+    initial: 'open',
+    states: { open: { on: ignored }, paid: {} },
+  } as never);
+
+test.each([
+  ['an empty object', { processing: {} }],
+  ['undefined', { processing: undefined }],
+  ['an empty list', { processing: [] }],
+  ['an empty object for a wildcard', { '*': {} }],
+])('an event whose only transition is %s is accepted and ignored', async (_, on) => {
+  const payments = startActors(createPayment(on));
+  await payments.start('1');
+  expect(await payments.send('1', { type: 'processing' })).toMatchObject({
+    taken: false,
+    value: 'open',
+  });
+});
+
+test('an event that no state declares is still rejected', async () => {
+  const payments = startActors(createPayment({ processing: {} }));
+  await expect(payments.send('1', { type: 'procesing' })).rejects.toThrow(
+    'Valid types: processing.',
+  );
+});
+
+test('an event from another actor is ignored, not rejected, if its transition is empty', async () => {
+  const shop = createMachine({
+    id: 'shop',
+    on: {
+      notify: {
+        actions: sendTo({ machine: 'shop', id: 'other' } as never, { type: 'processing' }),
+      },
+      processing: {},
+    },
+  });
+  const shops = startActors(shop);
+  await shops.start('other');
+  await shops.send('1', { type: 'notify' });
+  await shops.pass(1000);
+  expect(shops.logs).toEqual([]);
+});
