@@ -8,6 +8,7 @@ import {
   type Observer,
 } from 'xstate';
 import { isRunning, toInternals } from './actor-internals.ts';
+import { isStateMachine } from './internals.ts';
 
 /** A user-defined action with its resolved arguments. */
 export interface CustomAction {
@@ -16,12 +17,17 @@ export interface CustomAction {
   params: unknown;
 }
 
+/** Returns the context that a new actor starts with, given XState's initial context. */
+export type ContextCopier = (context: unknown, input: unknown) => unknown;
+
 /** The operations of an XState actor system that `createInterceptedActor` hands over to its caller. */
 export interface ActorHooks<A extends AnyActor> {
   /** Called for each new actor before it has a snapshot. Returns the actor's identity. */
   identify(actor: A): { id: string; sessionId: string };
   /** Called for each new actor after `identify`. Returns an observer that follows the parent's `onSnapshot`. */
   prepare(actor: A): Observer<unknown>;
+  /** Called once for each machine, before any of its actors runs. */
+  createContextCopier(machine: AnyStateMachine): ContextCopier;
   /** Replaces the execution of a custom action, at the moment when XState would execute it. */
   execute(action: CustomAction): void;
   /** Replaces the notification of an actor's `on` listeners. */
@@ -93,9 +99,36 @@ function interceptActor<A extends AnyActor>(actor: A, hooks: ActorHooks<A>): voi
     const isCustom = action.exec && !action.type?.startsWith('xstate.');
     execute(isCustom ? { ...action, exec: () => hooks.execute(action as CustomAction) } : action);
   };
+  if (isStateMachine(actor.logic)) interceptInitialContext(actor.logic, hooks);
   const observer = hooks.prepare(actor);
   if (syncsSnapshot) subscribeAfterParent(actor, observer);
   else subscribe(actor, observer);
+}
+
+/** The private method of a machine that creates the snapshot in which entry actions start. */
+type GetPreInitialState = (
+  scope: AnyActorScope,
+  event: { input?: unknown },
+  queue: unknown,
+) => { context: unknown };
+
+const interceptedMachines = new WeakSet<AnyStateMachine>();
+
+/** Ordinary actors of the same machine are unaffected. */
+function interceptInitialContext<A extends AnyActor>(
+  machine: AnyStateMachine,
+  hooks: ActorHooks<A>,
+): void {
+  if (interceptedMachines.has(machine)) return;
+  interceptedMachines.add(machine);
+  const copyContext = hooks.createContextCopier(machine);
+  const original: GetPreInitialState = Reflect.get(machine, '_getPreInitialState');
+  const value: GetPreInitialState = (scope, event, queue) => {
+    const snapshot = original.call(machine, scope, event, queue);
+    if (INTERCEPTED in scope.self) snapshot.context = copyContext(snapshot.context, event.input);
+    return snapshot;
+  };
+  Reflect.defineProperty(machine, '_getPreInitialState', { value, configurable: true });
 }
 
 const subscribe = (actor: AnyActor, observer: Observer<unknown>) =>

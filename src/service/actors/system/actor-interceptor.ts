@@ -1,6 +1,10 @@
-import type { AnyEventObject, Observer } from 'xstate';
+import type { AnyEventObject, AnyStateMachine, Observer } from 'xstate';
 import { deliverEvent } from '../../../node/xstate/actor-internals.ts';
-import type { ActorHooks, CustomAction } from '../../../node/xstate/intercept-actors.ts';
+import type {
+  ActorHooks,
+  ContextCopier,
+  CustomAction,
+} from '../../../node/xstate/intercept-actors.ts';
 import { getParentActor, isPromiseLogic, isStateMachine } from '../../../node/xstate/internals.ts';
 import { serializeOutgoingEvent } from '../messaging/delivery.ts';
 import type { SentEvent } from '../store/deliveries.ts';
@@ -8,6 +12,7 @@ import { indexConfigPaths } from './config-paths.ts';
 import { resolveDurableTarget } from './durable-target.ts';
 import type { AsyncContext } from './effects/async-context.ts';
 import type { EffectQueue } from './effects/effect-queue.ts';
+import { createContextCopier } from './initial-context.ts';
 import type { ActionTask, PersistedSystem } from './persisted-actor.ts';
 import { type ActorSystemHost, detachActorLogic, runAction } from './side-effects.ts';
 import type { StartRecord, SystemActor } from './system-actor.ts';
@@ -95,6 +100,10 @@ export class ActorInterceptor implements ActorHooks<SystemActor> {
       error: (value) => effects.notify(actor, { kind: 'error', value }),
       complete: () => effects.notify(actor, { kind: 'complete' }),
     };
+  }
+
+  createContextCopier(machine: AnyStateMachine): ContextCopier {
+    return createContextCopier(machine);
   }
 
   execute({ exec, params, info: { context, event, self } }: CustomAction): void {
