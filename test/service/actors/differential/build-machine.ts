@@ -23,6 +23,7 @@ import {
   type ActionSpec,
   type Case,
   EVENT_TYPES,
+  IGNORED_EVENT,
   type LogicSpec,
   type StateSpec,
   type TransitionSpec,
@@ -38,6 +39,8 @@ interface Context extends Identity {
   spawnCount: number;
   refs: Record<string, AnyActorRef>;
   items: object[];
+  /** Starts as an array that every actor of the machine shares in plain XState. */
+  trail: { sources: string[] };
 }
 
 /** The arguments of an action or guard. Generated machines are untyped. */
@@ -152,16 +155,26 @@ function buildAction(spec: ActionSpec, slots: StateSpec['slots'] = {}): unknown 
   }
 }
 
-const buildChild = (spec: LogicSpec): AnyActorLogic =>
-  spec.machine ? buildTree(spec.machine, MAX_CHILD_TRANSITIONS) : buildLogic(spec);
-
 const listStateIds = ({ id, states = [] }: StateSpec): string[] => [
   id,
   ...states.flatMap(listStateIds),
 ];
 
-function buildTree(root: StateSpec, maxCount: number, hub?: StateSpec): AnyStateMachine {
+/** @param isOracle Whether to give each actor a new context, which plain XState doesn't do for constants. */
+function buildTree(
+  root: StateSpec,
+  maxCount: number,
+  isOracle: boolean,
+  hub?: StateSpec,
+): AnyStateMachine {
   const { slots = {} } = root;
+  const buildChild = (spec: LogicSpec): AnyActorLogic =>
+    spec.machine ? buildTree(spec.machine, MAX_CHILD_TRANSITIONS, isOracle) : buildLogic(spec);
+  const extendTrail = ({ trail }: Context, source: string) => {
+    if (!root.updatesInPlace) return { sources: [...trail.sources, source] };
+    trail.sources.push(source);
+    return trail;
+  };
   const actors = Object.fromEntries(
     Object.entries(slots).map(([slot, spec]) => [slot, buildChild(spec)]),
   );
@@ -182,9 +195,10 @@ function buildTree(root: StateSpec, maxCount: number, hub?: StateSpec): AnyState
       assign(({ context, event }: Args) => ({
         ...appendToLog(
           context,
-          `${source}: ${describeEvent(event)} ${context.items.map(Object.keys).join('|')}`,
+          `${source}: ${describeEvent(event)} ${context.items.map(Object.keys).join('|')} after ${context.trail.sources}`,
         ),
         count: context.count + 1,
+        trail: extendTrail(context, source),
       })),
       ...buildActions(spec.actions),
     ],
@@ -203,7 +217,7 @@ function buildTree(root: StateSpec, maxCount: number, hub?: StateSpec): AnyState
     Object.assign(config, { on: {}, after: {}, invoke: [] });
     for (const transition of transitions) {
       const { trigger } = transition;
-      const built = buildTransition(id, transition);
+      const built = transition.isEmpty ? {} : buildTransition(id, transition);
       if (typeof trigger === 'number') config.after[trigger * UNIT_MS] = built;
       else (EVENT_TYPES.includes(trigger) ? config.on : config)[trigger] = built;
     }
@@ -224,13 +238,14 @@ function buildTree(root: StateSpec, maxCount: number, hub?: StateSpec): AnyState
   const config = buildState(root);
   // A durable actor rejects an event type that its machine doesn't define, so `D` is defined but ignored.
   config.on.D ??= { ...buildTransition('root'), guard: () => false };
+  config.on[IGNORED_EVENT] = {};
   const spawnedEvents = Object.keys(slots).flatMap((slot) =>
     ['snapshot', 'done.actor', 'error.actor'].map((kind) => `xstate.${kind}.${slot}`),
   );
   for (const type of [...EVENT_TYPES, ...spawnedEvents])
     config.on[type] ??= buildTransition('root');
   if (hub) {
-    actors['hub'] = buildTree(hub, MAX_CHILD_TRANSITIONS);
+    actors['hub'] = buildTree(hub, MAX_CHILD_TRANSITIONS, isOracle);
     config.invoke.unshift({
       id: 'hub',
       src: 'hub',
@@ -249,23 +264,30 @@ function buildTree(root: StateSpec, maxCount: number, hub?: StateSpec): AnyState
       if (system.get('@hub')) enqueue.sendTo(system.get('@hub'), { type: event.value });
     }),
   };
-  const items = [{ name: 'tea', note: undefined }, { note: undefined }];
-  config.context = ({ input }: { input: Identity }) => ({
-    ...input,
+  const createConstants = () => ({
     count: 0,
     spawnCount: 0,
     digest: 0,
     log: [],
     refs: {},
-    items,
+    items: [{ name: 'tea', note: undefined }, { note: undefined }],
+    trail: { sources: [] },
   });
+  const constants = createConstants();
+  const getConstants = isOracle ? createConstants : () => constants;
+  if (root.hasLiteralContext) {
+    config.context = isOracle ? createConstants : constants;
+    config.entry.unshift(assign(({ event }: Args) => event.input ?? {}));
+  } else config.context = ({ input }: { input: Identity }) => ({ ...input, ...getConstants() });
   config.output = ({ context }: Args) => context.count;
   return createMachine(config, { actors, actions: { custom: runCustomAction as never } });
 }
 
-/** Builds the machine of a case. Each call gives it a new ID, so that back ends store its actors apart. */
-export function buildMachine({ root, hub }: Case): AnyStateMachine {
-  return buildTree({ ...root, id: `machine${++machineCount}` }, MAX_ROOT_TRANSITIONS, hub);
+/** Builds the machines of a case. Each call uses a new ID, so that back ends store the actors apart. */
+export function buildMachines({ root, hub }: Case): Record<'durable' | 'oracle', AnyStateMachine> {
+  const named = { ...root, id: `machine${++machineCount}` };
+  const build = (isOracle: boolean) => buildTree(named, MAX_ROOT_TRANSITIONS, isOracle, hub);
+  return { durable: build(false), oracle: build(true) };
 }
 
 let machineCount = 0;

@@ -1,4 +1,4 @@
-import { buildMachine } from './build-machine.ts';
+import { buildMachines } from './build-machine.ts';
 import { type Case, generateCase } from './generate-case.ts';
 import { type Backend, runDurable } from './run-durable.ts';
 import { type Excuse, type Observation, runXState } from './run-xstate.ts';
@@ -45,10 +45,10 @@ export async function findDifference(
   backend: Backend,
   totals = { steps: 0 },
 ): Promise<Difference | undefined> {
-  const machine = buildMachine(testCase);
-  const actual = await runDurable(machine, testCase, backend);
+  const machines = buildMachines(testCase);
+  const actual = await runDurable(machines.durable, testCase, backend);
   const expected = await runXState(
-    machine,
+    machines.oracle,
     testCase,
     actual.map(([first = {}]) => first),
   );

@@ -1,5 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Inbox } from '../../../../src/service/actors/host/inbox.ts';
+import { ActorInterceptor } from '../../../../src/service/actors/system/actor-interceptor.ts';
 import { CommittedState } from '../../../../src/service/actors/system/effects/committed-state.ts';
 import { EffectQueue } from '../../../../src/service/actors/system/effects/effect-queue.ts';
 import { ActorTimerScheduler } from '../../../../src/service/actors/system/timer-scheduler.ts';
@@ -33,6 +34,13 @@ test.each<[string, () => unknown]>([
   [
     'loses the events of side effects',
     () => jest.spyOn(Inbox.prototype, 'addEvent').mockReturnValue(),
+  ],
+  [
+    'shares the initial context between actors',
+    () =>
+      jest
+        .spyOn(ActorInterceptor.prototype, 'createContextCopier')
+        .mockReturnValue((context) => context),
   ],
   [
     'loses timers on restore',

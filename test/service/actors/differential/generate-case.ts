@@ -7,6 +7,9 @@ import { Random } from '../../../../src/harness/cluster/time/random.ts';
 
 export const EVENT_TYPES = ['A', 'B', 'C', 'D'];
 
+/** The root declares this event with an empty transition, and nothing else mentions it. */
+export const IGNORED_EVENT = 'IGNORED';
+
 /** The logic of a child. `build-machine.ts` implements each kind. */
 export interface LogicSpec {
   kind: (typeof LOGIC_KINDS)[number];
@@ -45,6 +48,8 @@ export interface TransitionSpec {
   during?: string;
   reenter?: boolean;
   actions?: ActionSpec[];
+  /** The transition is `{}`, which ignores the event. */
+  isEmpty?: boolean;
 }
 
 export interface StateSpec {
@@ -58,6 +63,10 @@ export interface StateSpec {
   invoke?: { id: string; logic: LogicSpec; hasSystemId?: boolean; transitions?: TransitionSpec[] };
   /** The logic that each slot spawns. Only on the root of a machine. */
   slots?: Record<string, LogicSpec>;
+  /** Whether `context` is a literal instead of a factory. Only on the root of a machine. */
+  hasLiteralContext?: boolean;
+  /** Whether `assign` changes the context's arrays in place. Only on the root of a machine. */
+  updatesInPlace?: boolean;
 }
 
 export type Step =
@@ -128,6 +137,9 @@ const FEATURES = [
   'concurrent',
   'evicts',
   'twin',
+  'literalContext',
+  'inPlace',
+  'emptyTransition',
 ] as const;
 type Feature = (typeof FEATURES)[number];
 
@@ -240,6 +252,8 @@ export function generateCase(seed: number): Case {
         };
       }
       const transitions = EVENT_TYPES.filter(() => chance(0.45)).map(toTransition);
+      for (const transition of transitions)
+        if (has('emptyTransition', 0.15)) transition.isEmpty = true;
       if (has('after', 0.35)) transitions.push(toTransition(oneToThree()));
       if (has('always', 0.15))
         transitions.push({
@@ -261,7 +275,12 @@ export function generateCase(seed: number): Case {
       ];
       root.transitions?.push({ trigger: pick(EVENT_TYPES), actions });
     }
-    return { ...root, slots };
+    return {
+      ...root,
+      slots,
+      ...(has('literalContext', 0.7) && { hasLiteralContext: true }),
+      ...(has('inPlace', 0.7) && { updatesInPlace: true }),
+    };
   }
 
   const hasTwin = has('twin', 0.15);
@@ -272,7 +291,8 @@ export function generateCase(seed: number): Case {
     );
     const kind = pick(['send', 'send', 'send', 'pass', 'pass', ...faults]);
     const event = pick(EVENT_TYPES);
-    if (kind === 'send') return { kind, events: [event] };
+    if (kind === 'send')
+      return { kind, events: [has('emptyTransition', 0.1) ? IGNORED_EVENT : event] };
     if (kind === 'concurrent')
       return {
         kind: 'send',
