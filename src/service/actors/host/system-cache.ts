@@ -10,6 +10,7 @@ import { decodePayload } from '../serialization.ts';
 import { ActorSystem } from '../system/actor-system.ts';
 import { type ContextRunner, deliveryContexts } from '../system/effects/async-context.ts';
 import { CommittedStateRegistry } from '../system/effects/committed-state.ts';
+import { MutationDetector } from '../system/effects/mutation-detector.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import {
   ACTOR_FAILURE_EVENT,
@@ -112,6 +113,7 @@ export class SystemCache {
       invocations: this.invocations,
       effectRunner: this.#effectRunner,
       committedStates: this.#committedStates,
+      mutationDetector: MutationDetector.of(machine),
       runInContext: this.#runInContext,
       send: (effectEvent) => {
         const result = PROMISE_RESULTS[effectEvent.event.type];
