@@ -6,6 +6,7 @@ import { ActorReader, type ActorStore } from './actor-reader.ts';
 import { type ActorRequestBody, isOwnerRequest, type OwnerRequest } from './actor-requests.ts';
 import { createNotOwnerError, validateActorRequest } from './errors.ts';
 import type { Keep } from './host/actor-writer.ts';
+import type { SharedLimits } from './host/host-environment.ts';
 import type { DeliveryUpdates, PersistedChange } from './stored-state.ts';
 import { OwnerSession, type ServiceSettings } from './owner-session.ts';
 import { buildSampleRequests, describeMachine } from './queries/describe-machine.ts';
@@ -30,6 +31,14 @@ const FORWARD_TIMEOUT_MS = 2000;
 /** Number of forwarded message IDs to retain for duplicate detection. */
 const MAX_FORWARDED_IDS = 10_000;
 
+/** What the handler of one shard needs to cooperate with the other shards. */
+export interface ShardContext {
+  index: number;
+  /** Serves a command for an actor of any shard. */
+  route(body: Body): Promise<object>;
+  limits: SharedLimits;
+}
+
 /** Raft or PostgreSQL. A back end stores the actors, elects their owner, and carries requests to it. */
 export interface ActorBackend {
   log: Log;
@@ -37,8 +46,8 @@ export interface ActorBackend {
   directory?: string | undefined;
   /** Why requests fail at the moment, if a prompt retry would not help. */
   getProblem?(): string | undefined;
-  /** Present if this handler serves one shard. `route` serves a command for an actor of any shard. */
-  shard?: { index: number; route(body: Body): Promise<object> };
+  /** Present if this handler serves one shard. */
+  shard?: ShardContext;
   /** Returns a monotonic time in milliseconds. */
   now(): number;
   /** Returns whether a request comes from the request handler of another node. */
@@ -110,7 +119,15 @@ export class ActorRequestHandler {
       machine === name
         ? (shard?.route ?? this.#execute)(body)
         : registry.ask(machine, addresses, body);
-    const environment = { store, token, keep, log, directory, sendToService };
+    const environment = {
+      store,
+      token,
+      keep,
+      log,
+      directory,
+      sendToService,
+      sharedLimits: shard?.limits,
+    };
     return (this.#session = new OwnerSession(this.#settings, environment));
   }
 

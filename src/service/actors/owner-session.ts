@@ -21,7 +21,10 @@ export interface ServiceSettings
   addresses: ReadonlyMap<string, ServiceAddress>;
 }
 
-interface SessionEnvironment extends Pick<HostOptions, 'keep' | 'log' | 'directory'> {
+interface SessionEnvironment extends Pick<
+  HostOptions,
+  'keep' | 'log' | 'directory' | 'sharedLimits'
+> {
   store: ActorStore;
   token: number;
   sendToService(machine: string, body: Body): Promise<object>;
@@ -36,14 +39,14 @@ export class OwnerSession {
   readonly #environment: SessionEnvironment;
 
   constructor(settings: ServiceSettings, environment: SessionEnvironment) {
-    const { store, token, keep, log, directory, sendToService } = environment;
+    const { store, token, keep, log, directory, sharedLimits, sendToService } = environment;
     this.token = token;
     this.#environment = environment;
     this.host = new ActorHost({
       ...settings,
       directory,
       source: store.source,
-      sharedLimits: store.sharedLimits,
+      sharedLimits,
       state: () => store.state as HostedActorsState,
       isFull: () => store.isFull,
       version: () => store.version,

@@ -10,7 +10,8 @@ import { describeShards, getShardMetrics } from './node-status.ts';
 import { errorBody, Peers } from './peers.ts';
 import { Shard, type ShardOptions } from './shard.ts';
 import { listShards } from './shards/layout.ts';
-import { getShare, joinMachine, leaveMachine, listMembers } from './shards/membership.ts';
+import { endMembership, getShare, listMembers, renewMembership } from './shards/membership.ts';
+import { Permits } from './shards/permits.ts';
 import { ShardRouter } from './shards/shard-router.ts';
 import { readLeases } from './tables/lease.ts';
 
@@ -34,9 +35,10 @@ export class PostgresNode {
   readonly #peers: Peers;
   readonly #shards: Shard[];
   readonly #router: ShardRouter;
+  readonly #permits: Permits;
   /** The other processes that can run shards. */
   #members: string[] = [];
-  #joinedAt = -Infinity;
+  #renewedAt = -Infinity;
   /** Why this process cannot read or take a lease, if it cannot. */
   #leaseProblem: string | undefined;
   #loggedProblem: string | undefined;
@@ -48,9 +50,14 @@ export class PostgresNode {
   #isStopped = false;
 
   constructor(options: PostgresNodeOptions) {
-    const { program, tables, shardCount, cacheBytes } = options;
+    const { program, tables, shardCount, cacheBytes, leaseMs } = options;
     const peers = (this.#peers = new Peers(tables));
     this.#options = options;
+    this.#permits = new Permits(tables, leaseMs);
+    const shared = {
+      route: async (body: Body) => unwrapReply(await this.#router.handle('', body)),
+      limits: this.#permits,
+    };
     this.#shards = listShards(tables, shardCount).map(
       (shardTables) =>
         new Shard({
@@ -60,7 +67,7 @@ export class PostgresNode {
           storage: program.actorStorage,
           peers,
           getForwardingProblem: (owner) => this.#leaseProblem ?? peers.getProblem(owner),
-          route: async (body) => unwrapReply(await this.#router.handle('', body)),
+          shared,
         }),
     );
     this.#router = new ShardRouter(this.#shards);
@@ -120,13 +127,17 @@ export class PostgresNode {
       await Promise.all([nextTurn(), ...shards.map(({ running }) => running)]);
       this.#peers.stop(); // The handlers have responded to the requests that they abandoned.
       await receiving;
+      this.#permits.stop();
+      // The row also expires on its own, which is the only way to free permits that are in use.
+      if (this.#options.shardCount !== undefined && !this.#permits.isInUse)
+        await endMembership(this.#options.tables).catch(() => {});
     }
   }
 
   /** Starts a graceful shutdown. If there is another process, hands the actors over now and forwards further requests. */
   async drain(): Promise<void> {
     if (this.#mayAcquire && this.#options.shardCount !== undefined) {
-      void leaveMachine(this.#options.tables).catch(() => {}); // The row also expires on its own.
+      void renewMembership(this.#options.tables, 0).catch(() => {}); // The row also expires on its own.
     }
     this.#mayAcquire = false;
     if (this.status.members.length > 1 && this.#shards.some(({ running }) => running))
@@ -162,13 +173,9 @@ export class PostgresNode {
     const { processId } = tables;
     const shards = this.#shards;
     if (shardCount === undefined && shards[0]?.running) return;
-    if (
-      shardCount !== undefined &&
-      this.#mayAcquire &&
-      performance.now() > this.#joinedAt + leaseMs / 3
-    ) {
-      await joinMachine(tables, leaseMs);
-      this.#joinedAt = performance.now();
+    if (shardCount !== undefined && performance.now() > this.#renewedAt + leaseMs / 3) {
+      await renewMembership(tables, this.#mayAcquire ? leaseMs : 0);
+      this.#renewedAt = performance.now();
     }
     const leases = await readLeases(tables, tables.database.control);
     for (const shard of shards) shard.follow(shard.lease.find(leases));

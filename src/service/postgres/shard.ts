@@ -1,6 +1,6 @@
 import type { Metric } from '../../node/api/metric.ts';
 import type { Body } from '../../node/wire/message.ts';
-import type { ActorRequestHandler } from '../actors/actor-request-handler.ts';
+import type { ActorRequestHandler, ShardContext } from '../actors/actor-request-handler.ts';
 import { createNotOwnerError } from '../actors/errors.ts';
 import { DatabaseError } from './connection/database-error.ts';
 import { Owner, type OwnerOptions } from './owner/owner.ts';
@@ -17,8 +17,8 @@ export interface ShardOptions extends Omit<OwnerOptions, 'lease' | 'handler'> {
   peers: Peers;
   /** Returns why requests cannot get through to an owner in another process, if they cannot. */
   getForwardingProblem(owner: string): string | undefined;
-  /** Serves a command for an actor of any shard. */
-  route(body: Body): Promise<object>;
+  /** What all shards of this process share. Unused if the machine has no shards. */
+  shared: Omit<ShardContext, 'index'>;
 }
 
 /**
@@ -38,12 +38,12 @@ export class Shard {
   #stopOwner = () => {};
 
   constructor(options: ShardOptions) {
-    const { storage, tables, leaseMs, peers, log, route } = options;
+    const { storage, tables, leaseMs, peers, log, shared } = options;
     this.#options = options;
     this.lease = new Lease(tables, leaseMs);
     this.#handler = storage.createHandler({
       log,
-      ...(tables.shard && { shard: { index: tables.shard.index, route } }),
+      ...(tables.shard && { shard: { index: tables.shard.index, ...shared } }),
       getProblem: () => this.problem,
       now: () => performance.now(),
       isPeer: (source) => source === PEER,

@@ -15,6 +15,7 @@ import { account, eventually } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { call } from '../../support/postgres/call.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
+import { expectShares, getStatus } from '../../support/postgres/shards.ts';
 
 const deposit = { type: 'deposit' } as const;
 const ids = Array.from({ length: 24 }, (_, index) => `a${index}`);
@@ -41,21 +42,8 @@ test('the shares of all processes are even and add up to the number of shards', 
 describeOnPostgres('a machine with shards', () => {
   const postgres = usePostgres();
   const { start, query } = postgres;
-  const getStatus = async (service: any) => (await call(service, 'GET', '/status')).body;
   const getMetrics = async (service: any): Promise<string> =>
     (await service.fetch(new Request('http://localhost/metrics'))).text();
-
-  /** Waits until every process sees these numbers of shards per process. */
-  const expectShares = (services: any[], shares: number[]) =>
-    eventually(async () => {
-      const reports = await Promise.all(services.map(getStatus));
-      for (const { service } of reports) {
-        const counts = reports.map(
-          ({ node }) => service.shards.filter((id: string) => id === node).length,
-        );
-        expect(counts.toSorted()).toEqual(shares);
-      }
-    });
 
   async function startThree(source: object, options = {}) {
     const services = [];

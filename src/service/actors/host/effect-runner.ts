@@ -1,16 +1,21 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import TinyQueue from 'tinyqueue';
 import type { Limit } from '../machine-module.ts';
 import { runWithErrorBoundary } from '../../../node/runtime/error-boundary.ts';
-import { type AsyncContext, captureContext } from '../system/effects/async-context.ts';
+import { captureContext } from '../system/effects/async-context.ts';
 import type { SideEffect } from '../system/side-effects.ts';
 import { thisProcess } from './crash-loops/this-process.ts';
+import { PermitQueue, type PermitRequest } from './permit-queue.ts';
 import { PromiseMetrics } from './promise-metrics.ts';
 import type { HostEnvironment } from './host-environment.ts';
 
-interface RunningEffect extends SideEffect {
-  beganAt: number;
+/** A promise that is running or waiting for a permit. */
+interface Call extends PermitRequest {
+  name: string;
+  /** Absent if the promise has no concurrency limit. */
+  queue: PermitQueue | undefined;
+  /** Absent while the promise waits. */
+  beganAt?: number;
   timer?: unknown;
 }
 
@@ -22,16 +27,10 @@ export class EffectRunner {
   readonly #environment: HostEnvironment;
   readonly #metrics: PromiseMetrics;
   readonly #exitRecords: ProcessExitRecords;
-  readonly #running = new Map<string, RunningEffect>();
-  /** Numbers of running and queued promises, by name. */
-  readonly #runningCounts = new Map<string, number>();
-  readonly #waitingCounts = new Map<string, number>();
-  /**
-   * Queued promises by key. `#queues` orders them by due time for each name, and may still contain
-   * canceled entries.
-   */
-  readonly #waiting = new Map<string, { effect: SideEffect; context: AsyncContext }>();
-  readonly #queues = new Map<string, TinyQueue<SideEffect>>();
+  /** By `SideEffect.key`. */
+  readonly #calls = new Map<string, Call>();
+  /** By promise name. Unused if the limits are shared. */
+  readonly #queues = new Map<string, PermitQueue>();
   #hasStopped = false;
 
   constructor(environment: HostEnvironment) {
@@ -42,16 +41,21 @@ export class EffectRunner {
 
   /** Starts a promise, or queues it if its concurrency limit is reached. */
   begin(effect: SideEffect): void {
-    const { name, key } = effect;
-    const { concurrency = Infinity } = this.#getLimit(name);
-    const isShared = this.#environment.sharedLimits && concurrency < Infinity;
-    if (!isShared && (this.#runningCounts.get(name) ?? 0) < concurrency) return this.#start(effect);
-    const queue =
-      this.#queues.get(name) ?? new TinyQueue<SideEffect>([], (a, b) => a.dueAt - b.dueAt);
-    this.#queues.set(name, queue);
-    queue.push(effect);
-    this.#waiting.set(key, { effect, context: captureContext() });
-    this.#adjustWaitingCount(name, 1);
+    const { name, key, dueAt } = effect;
+    const queue = this.#getQueue(name);
+    // The promise that frees a permit may belong to another request.
+    const context = queue && captureContext();
+    const start = () => this.#start(call, effect);
+    const call: Call = {
+      name,
+      queue,
+      dueAt,
+      start: context ? () => context.runInAsyncScope(start) : start,
+    };
+    this.#calls.set(key, call);
+    this.#metrics.getCounters(name).waiting++;
+    if (queue) queue.add(call);
+    else start();
   }
 
   /**
@@ -87,53 +91,46 @@ export class EffectRunner {
    * @param result Omitted if the promise was canceled.
    */
   end(key: string, result?: 'done' | 'error'): void {
-    const waiting = this.#waiting.get(key);
-    if (waiting) {
-      this.#waiting.delete(key);
-      this.#adjustWaitingCount(waiting.effect.name, -1);
-    }
-    const effect = this.#running.get(key);
-    if (!effect) return;
+    const call = this.#calls.get(key);
+    if (!call) return;
     const { clock, now } = this.#environment;
-    this.#running.delete(key);
-    clock.clearTimeout(effect.timer);
-    const counts = this.#metrics.getCounters(effect.name);
-    this.#adjustRunningCount(effect.name, -1);
-    if (result) {
+    const { name, queue, beganAt, timer } = call;
+    const counts = this.#metrics.getCounters(name);
+    this.#calls.delete(key);
+    clock.clearTimeout(timer);
+    counts[beganAt === undefined ? 'waiting' : 'running']--;
+    if (result && beganAt !== undefined && !this.#hasStopped) {
       counts[result]++;
-      counts.seconds += Math.max(0, now() - effect.beganAt) / 1000;
+      counts.seconds += Math.max(0, now() - beganAt) / 1000;
     }
-    if (!this.#environment.sharedLimits) this.#startNext(effect.name);
+    queue?.remove(call);
   }
 
-  /** Cancels all timeouts and discards queued promises. */
+  /**
+   * Discards the queued promises. A call can ignore its abort signal, so it keeps a shared permit
+   * until it settles or times out.
+   */
   stop(): void {
     this.#hasStopped = true;
-    for (const key of [...this.#waiting.keys(), ...this.#running.keys()]) this.end(key);
+    for (const [key, { beganAt }] of this.#calls) if (beganAt === undefined) this.end(key);
+    for (const [key, { queue, timer }] of this.#calls) {
+      if (!queue || !this.#environment.sharedLimits) this.end(key);
+      else (timer as Partial<NodeJS.Timeout> | undefined)?.unref?.();
+    }
   }
 
-  #adjustRunningCount(name: string, delta: number): void {
-    this.#runningCounts.set(name, (this.#runningCounts.get(name) ?? 0) + delta);
-    this.#metrics.getCounters(name).running += delta;
-    this.#reportDemand(name);
+  /** Returns whether this runner has stopped, but still waits for a promise to settle. */
+  isAbandoned(key: string): boolean {
+    return this.#hasStopped && this.#calls.has(key);
   }
 
-  #adjustWaitingCount(name: string, delta: number): void {
-    this.#waitingCounts.set(name, (this.#waitingCounts.get(name) ?? 0) + delta);
-    this.#metrics.getCounters(name).waiting += delta;
-    this.#reportDemand(name);
-  }
-
-  #reportDemand(name: string): void {
+  #getQueue(name: string): PermitQueue | undefined {
     const { concurrency } = this.#getLimit(name);
-    if (concurrency === undefined) return;
-    this.#environment.sharedLimits?.update(name, {
-      limit: concurrency,
-      running: this.#runningCounts.get(name) ?? 0,
-      waiting: this.#waitingCounts.get(name) ?? 0,
-      dueAt: this.#queues.get(name)?.peek()?.dueAt ?? 0,
-      startNext: () => this.#startNext(name),
-    });
+    if (concurrency === undefined) return undefined;
+    const { sharedLimits } = this.#environment;
+    if (sharedLimits) return sharedLimits.getQueue(name, concurrency);
+    if (!this.#queues.has(name)) this.#queues.set(name, new PermitQueue(concurrency));
+    return this.#queues.get(name);
   }
 
   #getLimit(name: string): Limit {
@@ -141,32 +138,19 @@ export class EffectRunner {
     return (Object.hasOwn(limits, name) && limits[name]) || {};
   }
 
-  #start(effect: SideEffect): void {
+  #start(call: Call, effect: SideEffect): void {
     const { clock, now } = this.#environment;
-    const { name, key, fail } = effect;
+    const { name, fail } = effect;
     const { timeoutMs } = this.#getLimit(name);
-    const running: RunningEffect = { ...effect, beganAt: now() };
-    this.#running.set(key, running);
-    this.#adjustRunningCount(name, 1);
+    const counts = this.#metrics.getCounters(name);
+    counts.waiting--;
+    counts.running++;
+    call.beganAt = now();
     if (timeoutMs !== undefined) {
       const error = new Error(`"${name}" timed out after ${timeoutMs} ms`);
-      running.timer = clock.setTimeout(() => fail(error), timeoutMs);
+      call.timer = clock.setTimeout(() => fail(error), timeoutMs);
     }
     void this.run(effect);
-  }
-
-  #startNext(name: string): void {
-    const queue = this.#queues.get(name);
-    while (!this.#hasStopped) {
-      const next = queue?.pop();
-      if (!next) return;
-      const waiting = this.#waiting.get(next.key);
-      if (waiting?.effect !== next) continue;
-      this.#waiting.delete(next.key);
-      this.#adjustWaitingCount(name, -1);
-      // The promise that freed the slot may belong to another request.
-      return waiting.context.runInAsyncScope(() => this.#start(next));
-    }
   }
 }
 

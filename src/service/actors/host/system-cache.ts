@@ -118,7 +118,7 @@ export class SystemCache {
       send: (effectEvent) => {
         const result = PROMISE_RESULTS[effectEvent.event.type];
         if (result) this.#effectRunner.end(effectEvent.to, result);
-        this.#inboxes.addEvent(id, effectEvent);
+        if (!this.hasStopped) this.#inboxes.addEvent(id, effectEvent);
       },
       completeTask: (task) => this.#inboxes.addCompletedTask(id, task),
       log: (text, level) => logActor(id, text, level),

@@ -5,10 +5,24 @@ import { getShardPrefix } from './layout.ts';
 /*
  * A process announces that it can run shards with a row in `machines` that is named
  * `MACHINE#PROCESS`. The row is a lease, so it expires and is renewed like the leases of shards.
+ *
+ * The row also shows that the process's calls may still be running, for one more lease duration
+ * after it has expired. A process that is shutting down keeps its row just expired.
  */
 
-/** Adds or renews this process's row, and deletes the rows of processes that are long gone. */
-export async function joinMachine(tables: Tables, leaseMs: number): Promise<void> {
+export const getMemberName = ({ machine, processId }: Tables) =>
+  getShardPrefix(machine) + processId;
+
+/** Returns an SQL condition on `machines` that holds while the row's owner may be running calls. */
+export const isRunningSql = (leaseMs: number) =>
+  `owner <> '' AND lease_until > ${getLeaseEnd(-leaseMs)}`;
+
+/**
+ * Adds or renews this process's row, and deletes the rows of processes that are long gone.
+ *
+ * @param leaseMs 0 if this process takes no more shards
+ */
+export async function renewMembership(tables: Tables, leaseMs: number): Promise<void> {
   const { database, schema, machine, processId } = tables;
   await database.control(
     `INSERT INTO ${schema}.machines (machine, owner, lease_until) VALUES ($1 || $2, $2, ${getLeaseEnd(leaseMs)})
@@ -18,9 +32,11 @@ export async function joinMachine(tables: Tables, leaseMs: number): Promise<void
   );
 }
 
-export async function leaveMachine({ database, schema, machine, processId }: Tables) {
+/** Deletes this process's row, which frees its permits. */
+export async function endMembership(tables: Tables): Promise<void> {
+  const { database, schema } = tables;
   await database.control(`DELETE FROM ${schema}.machines WHERE machine = $1`, [
-    getShardPrefix(machine) + processId,
+    getMemberName(tables),
   ]);
 }
 

@@ -1,71 +1,143 @@
-import type { PromiseDemand, SharedLimits } from '../../actors/host/host-environment.ts';
-import { sleep } from '../owner/keep-lease.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { SharedLimits } from '../../actors/host/host-environment.ts';
+import { PermitQueue, type PermitSource } from '../../actors/host/permit-queue.ts';
 import { toRowKey } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
+import { getMemberName, isRunningSql } from './membership.ts';
 
-/** While promises wait, the delay before the next request doubles up to the maximum. */
-const MIN_POLL_MS = 5;
-const MAX_POLL_MS = 100;
+/** How often a process asks for permits while promises wait. */
+const POLL_MS = 25;
 
 /**
- * Enforces `limits.concurrency` across shards. The `permits` table holds the number of promises that
- * each shard runs and queues. A row counts only until its shard has a new owner. Free permits go to
- * the shard whose first queued promise has waited longest.
+ * A process keeps a free permit for its own next promise, unless a promise in another process was
+ * due this much earlier. In strict order, a permit would be idle for a poll after most calls.
+ */
+const MAX_OVERTAKE_MS = 1000;
+
+/**
+ * Enforces `limits.concurrency` across processes. All shards of a process share its permits, so a
+ * call keeps its permit after its shard has moved.
  */
 export class Permits implements SharedLimits {
   readonly #tables: Tables;
-  readonly #token: number;
-  readonly #signal: AbortSignal;
-  /** The latest demand of each promise name whose row is out of date, or whose promises wait. */
-  readonly #demands = new Map<string, PromiseDemand>();
+  readonly #leaseMs: number;
+  readonly #rows = new Map<string, PermitRow>();
 
-  constructor(tables: Tables, token: number, signal: AbortSignal) {
+  constructor(tables: Tables, leaseMs: number) {
     this.#tables = tables;
-    this.#token = token;
-    this.#signal = signal;
+    this.#leaseMs = leaseMs;
   }
 
-  update(name: string, demand: PromiseDemand): void {
-    const isIdle = !this.#demands.has(name);
-    this.#demands.set(name, demand);
-    if (isIdle) void this.#run(name);
+  /** Whether a call of this process holds a permit. */
+  get isInUse(): boolean {
+    return [...this.#rows.values()].some(({ queue }) => queue.demand.running > 0);
   }
 
-  async #run(name: string): Promise<void> {
-    for (let delayMs = 0; await sleep(delayMs, this.#signal);) {
-      const demand = this.#demands.get(name) as PromiseDemand;
-      // The owner reports database errors.
-      const granted = await this.#request(name, demand).catch(() => undefined);
-      for (let count = 0; count < (granted ?? 0); count++) demand.startNext();
-      const isCurrent = this.#demands.get(name) === demand;
-      if (isCurrent && granted === 0 && demand.waiting === 0)
-        return void this.#demands.delete(name);
-      delayMs = isCurrent ? Math.min(2 * delayMs || MIN_POLL_MS, MAX_POLL_MS) : 0;
+  getQueue(name: string, limit: number): PermitQueue {
+    const row = this.#rows.get(name) ?? new PermitRow(this.#tables, this.#leaseMs, name, limit);
+    this.#rows.set(name, row);
+    return row.queue;
+  }
+
+  stop(): void {
+    for (const row of this.#rows.values()) row.hasStopped = true;
+  }
+}
+
+/**
+ * This process's row in the `permits` table for one promise name. Its `running` column is never
+ * lower than the number of running calls, and it counts for as long as the process is running.
+ *
+ * Earlier releases write one row per shard, which counts until the shard has a new owner. The
+ * `shard` column names a row in `machines` in both cases, so each release counts the other's permits.
+ */
+class PermitRow implements PermitSource {
+  readonly queue: PermitQueue;
+  hasStopped = false;
+  readonly #tables: Tables;
+  readonly #leaseMs: number;
+  readonly #name: string;
+  readonly #limit: number;
+  /** The latest due time of a promise that may reuse a permit. */
+  #reuseUntil = -Infinity;
+  #isSynchronizing = false;
+  #hasChanged = false;
+
+  constructor(tables: Tables, leaseMs: number, name: string, limit: number) {
+    this.queue = new PermitQueue(limit, this);
+    this.#tables = tables;
+    this.#leaseMs = leaseMs;
+    this.#name = name;
+    this.#limit = limit;
+  }
+
+  mayReuse(dueAt: number): boolean {
+    return dueAt <= this.#reuseUntil;
+  }
+
+  onDemandChange(): void {
+    this.#hasChanged = true;
+    if (!this.#isSynchronizing) void this.#synchronize();
+  }
+
+  /** Updates the row until no promise waits and the row matches the queue. */
+  async #synchronize(): Promise<void> {
+    this.#isSynchronizing = true;
+    for (let delayMs = 0; await delay(delayMs, true, { ref: false });) {
+      if (this.hasStopped) break;
+      this.#hasChanged = false;
+      const { demand } = this.queue;
+      // The owners of the shards report database errors.
+      const result = await this.#request(demand).catch(() => undefined);
+      this.#reuseUntil = result?.reuseUntil ?? -Infinity;
+      this.queue.grant(result?.granted ?? 0);
+      const { running, waiting } = this.queue.demand;
+      const isStored =
+        result?.granted === demand.waiting && running === demand.running + result.granted;
+      if (isStored && waiting === 0) break;
+      delayMs = result && this.#hasChanged ? 0 : POLL_MS;
     }
+    this.#isSynchronizing = false;
   }
 
-  /** Stores this shard's demand, and returns how many of its queued promises may start. */
-  async #request(name: string, { limit, running, waiting, dueAt }: PromiseDemand): Promise<number> {
-    const { database, schema, machine, leaseName, processId } = this.#tables;
-    const [row] = await database.write<{ count: string }>(
+  /** Stores the demand. Free permits go to the process whose first waiting promise was due earliest. */
+  async #request({ running, waiting, dueAt }: PermitQueue['demand']) {
+    const { database, schema, machine } = this.#tables;
+    const isRunning = isRunningSql(this.#leaseMs);
+    const [row] = await database.write<{ count: string; taken: string; due_at: number | null }>(
       `SELECT pg_advisory_xact_lock(hashtext($1 || ' ' || $2));
+       DELETE FROM ${schema}.permits WHERE machine = $1 AND name = $2
+         AND NOT EXISTS (SELECT FROM ${schema}.machines AS lease WHERE lease.machine = shard);
        WITH others AS (
-         SELECT coalesce(sum(running + CASE WHEN (due_at, shard) < ($9, $3) THEN waiting ELSE 0 END), 0) AS used
+         SELECT coalesce(sum(running), 0) AS taken, min(due_at) FILTER (WHERE waiting > 0) AS due_at,
+           coalesce(sum(waiting) FILTER (WHERE (due_at, shard) < ($7, $3)), 0) AS ahead
          FROM ${schema}.permits JOIN ${schema}.machines AS lease ON lease.machine = shard
-         WHERE permits.machine = $1 AND name = $2 AND shard <> $3 AND lease.token = permits.token AND owner <> ''
+         WHERE permits.machine = $1 AND name = $2 AND shard <> $3 AND lease.token = permits.token AND ${isRunning}
        ), granted AS (
-         SELECT greatest(0, least($8::bigint, $6::bigint - $7::bigint - used)) AS count
-         FROM others, ${schema}.machines WHERE machine = $3 AND owner = $4 AND token = $5
+         SELECT greatest(0, least($6::bigint, $4::bigint - $5::bigint - taken - ahead)) AS count, token
+         FROM others, ${schema}.machines WHERE machine = $3 AND ${isRunning}
        ), stored AS (
          INSERT INTO ${schema}.permits
-         SELECT $1::text, $2::text, $3::text, $5::bigint, $7 + count, $8 - count, $9::float8 FROM granted
+         SELECT $1::text, $2::text, $3::text, token, $5 + count, $6 - count, $7::float8 FROM granted
          EXCEPT SELECT * FROM ${schema}.permits WHERE machine = $1 AND name = $2 AND shard = $3
-         ON CONFLICT (machine, name, shard) DO UPDATE SET (token, running, waiting, due_at) =
-           (excluded.token, excluded.running, excluded.waiting, excluded.due_at)
+         ON CONFLICT (machine, name, shard) DO UPDATE SET (running, waiting, due_at) =
+           (excluded.running, excluded.waiting, excluded.due_at)
        )
-       SELECT count FROM granted`,
-      [machine, toRowKey(name), leaseName, processId, this.#token, limit, running, waiting, dueAt],
+       SELECT count, taken, due_at FROM granted, others`,
+      [
+        machine,
+        toRowKey(this.#name),
+        getMemberName(this.#tables),
+        this.#limit,
+        running,
+        waiting,
+        dueAt,
+      ],
     );
-    return Number(row?.count ?? 0);
+    if (!row) return undefined; // The other processes consider this one gone.
+    // The limit can be exceeded after a partition, or while a deployment lowers it.
+    const isExceeded = running + Number(row.taken) > this.#limit;
+    const reuseUntil = isExceeded ? -Infinity : Number(row.due_at ?? Infinity) + MAX_OVERTAKE_MS;
+    return { granted: Number(row.count), reuseUntil };
   }
 }
