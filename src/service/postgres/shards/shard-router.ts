@@ -1,6 +1,7 @@
 import { errorCodes } from '../../../node/wire/error-codes.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import { LONG_POLL_MS } from '../../actors/queries/follow-actor.ts';
+import { getClientAddress } from '../../actors/reply-address.ts';
 import { getShardIndex } from './layout.ts';
 import { type Broadcast, concat, getRoute } from './routes.ts';
 
@@ -69,7 +70,7 @@ export class ShardRouter {
     const polls = new Map<string, Poll>();
     for (const index of new Set(indexes.length > 0 ? indexes : [0])) {
       const part = { ...body, since: since.filter((_, position) => indexes[position] === index) };
-      const key = JSON.stringify([source, body['machine'], part.since]);
+      const key = JSON.stringify([getClientAddress(source), body['machine'], part.since]);
       polls.set(key, this.#polls.get(key) ?? this.#startPoll(key, index, source, part));
     }
     const listResponses = () => [...polls.values()].flatMap(({ response }) => response ?? []);
