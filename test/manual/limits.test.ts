@@ -52,12 +52,9 @@ const limits: Row[] = [
   ['New data written', 'MAX_CHANGE_LENGTH'],
   ['Growth of an actor', 'MAX_GROWTH_WHEN_FULL'],
   ["Nesting depth of an actor's", 'encoder.ts:MAX_DEPTH'],
-  ['values in an event', 'MAX_EVENT_GROWTH'],
-  ['data in a response', 'display.ts:MAX_GROWTH'],
+  ['Growth of an event', 'MAX_EVENT_GROWTH'],
+  ['Growth of a response', 'display.ts:MAX_GROWTH'],
   ['Internal steps per event', 'MAX_STEPS'],
-  ['Immediate restarts', 'FREE_RESTARTS'],
-  ['Consecutive crashes', 'MAX_STRIKES'],
-  ['Time after a restart', 'WATCH_MS'],
   ['Machine versions that', 'lineage.ts:MAX_LINEAGE_LENGTH'],
   ['Actors per list page', 'DEFAULT_LIST_LIMIT', 'actor-requests.ts:maximum'],
   ['Last-Event-ID', 'MAX_CHANGES', 'change-feed.ts:MAX_LENGTH'],
@@ -97,6 +94,13 @@ const configuration: Row[] = [
   ['| `totalTimeoutMs`', 'service-client.ts:patienceMs'],
 ];
 
+const crashLoops: Row[] = [
+  ['restarts immediately', 'FREE_RESTARTS'],
+  ['splits the interrupted actors', 'GROUP_COUNT'],
+  ['An actor fails after', 'MAX_STRIKES'],
+  ['The count is reset', 'WATCH_MS'],
+];
+
 const sources = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.ts'))
   .map((file) => ({ path: `/${file}`, text: readFileSync(join(root, 'src', file), 'utf8') }));
@@ -134,13 +138,18 @@ function parseNumbers(line: string): number[] {
   );
 }
 
+/** Returns a page of the manual, or the section of a page that follows a heading. */
+function readPage(page: string, heading?: string): string {
+  const text = readFileSync(join(root, 'docs', page), 'utf8');
+  return heading ? (text.split(heading)[1]?.split('\n#')[0] ?? '') : text;
+}
+
 describe.each([
-  ['limits.md', limits],
-  ['configuration.md', configuration],
-])('%s', (page, rows) => {
-  const lines = readFileSync(join(root, 'docs/reference', page), 'utf8')
-    .split('\n')
-    .filter((line) => parseNumbers(line).length > 0);
+  ['limits.md', readPage('reference/limits.md'), limits],
+  ['configuration.md', readPage('reference/configuration.md'), configuration],
+  ['actor-guarantees.md', readPage('explanation/actor-guarantees.md', '# Crash loops'), crashLoops],
+])('%s', (_, page, rows) => {
+  const lines = page.split('\n').filter((line) => parseNumbers(line).length > 0);
 
   it.each(rows.map(([text, ...numbers]) => ({ text, numbers })))(
     'has the numbers from the source in the line with "$text"',
@@ -158,7 +167,7 @@ describe.each([
 });
 
 it('configuration.md lists every option of an actor service', () => {
-  const page = readFileSync(join(root, 'docs/reference/configuration.md'), 'utf8');
+  const page = readPage('reference/configuration.md');
   const flags = [
     ...options.keys(),
     ...Object.keys(postgresOptions).map((name) => `--${toKebabCase(name)}`),
