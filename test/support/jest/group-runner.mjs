@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import TestRunner from 'jest-runner';
 
@@ -7,19 +6,24 @@ const sharedSandbox = {
   testEnvironment: join(import.meta.dirname, 'shared-environment.mjs'),
 };
 
-/** Matches the source of a test file that replaces a module, a global, or a method of `process`. */
-const NEEDS_OWN_MODULES =
-  /jest\.(resetModules\(|unstable_mockModule\(|spyOn\(process,)|globalThis\.\w+ = /;
+/** The test files that replace a module, a global, or a method of `process`. Slow tests also run alone. */
+const ISOLATED_FILES = [
+  'test/node/storage/failing-disk.test.ts',
+  'test/service/actors/differential/back-ends.test.ts',
+  'test/service/actors/host/effect-runner.test.ts',
+  'test/service/actors/migration/property.test.ts',
+  'test/service/actors/system/heap-scan.test.ts',
+  'test/service/http/authorize.test.ts',
+];
 
 /** The directories whose subdirectories are separate groups. */
 const LARGE_DIRECTORIES = new Set(['test', 'test/harness', 'test/service']);
 
 /** Returns the name of a test file's group: its directory, or its own path if it runs alone. */
 function getGroupName({ path, context }) {
-  if (path.endsWith('.slow.test.ts') || NEEDS_OWN_MODULES.test(readFileSync(path, 'utf8'))) {
-    return path;
-  }
-  let [name, ...subdirectories] = relative(context.config.rootDir, dirname(path)).split(sep);
+  const file = relative(context.config.rootDir, path).replaceAll(sep, '/');
+  if (file.endsWith('.slow.test.ts') || ISOLATED_FILES.includes(file)) return file;
+  let [name, ...subdirectories] = dirname(file).split('/');
   while (LARGE_DIRECTORIES.has(name) && subdirectories.length > 0)
     name += `/${subdirectories.shift()}`;
   return name;
