@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
 import { readTransition } from '../../../node/statechart/chart.ts';
+import { getActionLabel } from '../../../node/statechart/names.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 
 /*
@@ -40,6 +41,8 @@ export interface StateOutline {
   onDone?: StateElement;
 }
 
+export const INLINE_ACTIONS = Symbol('inlineActions');
+
 /** The stored description of an `invoke`, `after`, `always`, or `onDone` element of a state. */
 export interface StateElement {
   /** The delay of a timer, or the custom ID of an invocation. */
@@ -55,6 +58,11 @@ export interface StateElement {
   does: string[];
   /** A digest of the element's guards, parameters, and inline functions. */
   code?: string;
+  /**
+   * The entries of `does` that describe inline actions. They are derived from function names and
+   * source code, which bundlers rewrite. The key is a symbol so that it isn't stored.
+   */
+  [INLINE_ACTIONS]?: string[];
 }
 
 const outlinesByMachine = new WeakMap<AnyStateMachine, MachineOutline>();
@@ -141,13 +149,16 @@ function readElement(
   extraCode: unknown[] = [],
 ): StateElement {
   const labels = transitions.map(readTransition);
-  const does = labels.flatMap(({ trigger, targets, actions }) => {
-    const kind = /^on\w+/.exec(trigger)?.[0] ?? '';
-    return [
-      ...targets.map((path) => `${kind}> ${path}`),
-      ...actions.map((name) => `${kind}/ ${name}`),
-    ];
-  });
+  const kinds = labels.map(({ trigger }) => /^on\w+/.exec(trigger)?.[0] ?? '');
+  const does = labels.flatMap(({ targets, actions }, index) => [
+    ...targets.map((path) => `${kinds[index]}> ${path}`),
+    ...actions.map((name) => `${kinds[index]}/ ${name}`),
+  ]);
+  const inlineActions = transitions.flatMap(({ actions }, index) =>
+    actions
+      .filter((action) => typeof action === 'function')
+      .map((action) => `${kinds[index]}/ ${getActionLabel(action)}`),
+  );
   const conditions = labels.map(({ guard }) => guard);
   const details = transitions.map(({ guard, actions }) =>
     [guard, actions].flat().map(getCodeOrParams),
@@ -156,6 +167,7 @@ function readElement(
   return {
     does: [...new Set(does)].toSorted(),
     ...(code !== '' && { code: hash('sha256', code, 'base64url').slice(0, 8) }),
+    ...(inlineActions.length > 0 && { [INLINE_ACTIONS]: inlineActions }),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { StateElement } from './machine-outline.ts';
+import { INLINE_ACTIONS, type StateElement } from './machine-outline.ts';
 
 /** Compares an old element with a new element by one criterion. */
 type MatchPredicate = (old: StateElement, next: StateElement) => boolean;
@@ -16,6 +16,43 @@ const UNNAMED_ACTION = /^\w*\/ (action|assign|raise|enqueueActions|sendTo|emit|l
 /** Returns whether an element has a target or a named action that can identify it. */
 const isDistinctive = ({ does }: StateElement) => does.some((label) => !UNNAMED_ACTION.test(label));
 
+/** Returns whether two elements differ at most in their guards, parameters, and inline functions. */
+const hasSameStructure: MatchPredicate = (old, next) => {
+  const inlineActions = next[INLINE_ACTIONS] ?? [];
+  const stableLabels = next.does.filter((label) => !inlineActions.includes(label));
+  const otherLabels = old.does.filter((label) => !stableLabels.includes(label));
+  return (
+    old.name === next.name &&
+    getSourceKind(old) === getSourceKind(next) &&
+    stableLabels.every((label) => old.does.includes(label)) &&
+    otherLabels.every((label) => inlineActions.length > 0 && ACTION_LABEL.test(label))
+  );
+};
+
+const ACTION_LABEL = /^\w*\/ /;
+
+const getSourceKind = ({ src = '', machine }: StateElement) =>
+  src || (machine ? '(machine)' : '(function)');
+
+/**
+ * Matches the remaining elements by position if the two lists have the same structure. The names
+ * and source code of inline functions can change without an edit, because they depend on the bundler
+ * and on the other code in the bundle.
+ */
+function pairByPosition(
+  oldElements: readonly StateElement[],
+  newElements: readonly StateElement[],
+  pairs: Map<StateElement, StateElement>,
+): void {
+  const isSameList =
+    oldElements.length === newElements.length &&
+    oldElements.every((old, index) => hasSameStructure(old, newElements[index] as StateElement));
+  if (!isSameList) return;
+  new MatchGroup(oldElements, newElements, pairs).pairUnique(
+    (old, next) => oldElements.indexOf(old) === newElements.indexOf(next),
+  );
+}
+
 /**
  * Matches the invocations of a state to those in its next version. Invocations are grouped by
  * source. Within a group, they are matched by ID, then by transitions and code, and finally by
@@ -28,10 +65,8 @@ export function matchInvocations(
   newElements: readonly StateElement[],
 ): Map<StateElement, StateElement> {
   const pairs = new Map<StateElement, StateElement>();
-  const getKind = ({ src = '', machine }: StateElement) =>
-    src || (machine ? '(machine)' : '(function)');
-  for (const kind of new Set(oldElements.map(getKind))) {
-    const isInGroup = (candidate: StateElement) => getKind(candidate) === kind;
+  for (const kind of new Set(oldElements.map(getSourceKind))) {
+    const isInGroup = (candidate: StateElement) => getSourceKind(candidate) === kind;
     const group = new MatchGroup(
       oldElements.filter(isInGroup),
       newElements.filter(isInGroup),
@@ -56,12 +91,13 @@ export function matchInvocations(
       group.pairUnique((old, next) => elements.old.indexOf(old) === elements.next.indexOf(next));
     }
   }
+  pairByPosition(oldElements, newElements, pairs);
   return pairs;
 }
 
 /**
  * Matches the delayed transitions of a state to those in its next version. They are matched by
- * their targets and actions, and then by delay.
+ * their targets and actions, then by delay, and finally by position.
  *
  * @param oldElements the old delayed transitions, with their targets already renamed
  */
@@ -91,6 +127,7 @@ export function matchTimers(
   // Match timers that have the same delay but gained or lost an action.
   const remaining = new MatchGroup(oldElements, newElements, pairs);
   remaining.pairUnique((old, next) => hasSameName(old, next) && isBehaviorSubset(old, next));
+  pairByPosition(oldElements, newElements, pairs);
   return pairs;
 }
 

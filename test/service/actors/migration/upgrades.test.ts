@@ -68,6 +68,15 @@ const assess = { src: 'assess', onDone: { actions: 'keepRisk' } };
 const inline = (result: string, ms = 5 * SECOND) =>
   fromPromise(() => new Promise((resolve) => setTimeout(resolve, ms, result)));
 const inlineCharge = { src: inline('receipt'), onDone: { target: 'paid', actions: 'keepReceipt' } };
+const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms, ms));
+const wait$1 = wait;
+const keepOutput = { actions: assign(({ event }: any) => ({ output: event.output })) };
+const inlineWait = {
+  src: fromPromise(({ input }) => wait(2 * Number(input))),
+  input: MINUTE,
+  onDone: keepOutput,
+};
+const inlineRisk = { src: fromPromise(() => wait(SECOND)), onDone: keepOutput };
 const paid = { value: 'paid', context: { receipt: 'receipt' } };
 
 const cases: Record<string, Case> = {
@@ -82,6 +91,31 @@ const cases: Record<string, Case> = {
       invoke: [{ src: inline('low', 1), onDone: { actions: 'keepRisk' } }, inlineCharge],
     }),
     expected: paid,
+  },
+  'a bundler renames a variable in an inline promise that has no target': {
+    old: open({ invoke: { src: fromPromise(() => wait$1(MINUTE)), onDone: keepOutput } }),
+    next: open({ invoke: { src: fromPromise(() => wait(MINUTE)), onDone: keepOutput } }),
+    expected: { value: 'open', context: { output: MINUTE } },
+  },
+  'a minifier renames the inline action of a timer': {
+    old: open({ after: { [DAY]: { target: 'reminded', actions: function a() {} } } }),
+    next: open({ after: { [DAY]: { target: 'reminded', actions: function b() {} } } }),
+    expected: { value: 'reminded' },
+  },
+  'a timer gets another named action': {
+    old: open({ after: { [DAY]: { actions: 'remind' } } }),
+    next: open({ after: { [DAY]: { actions: 'cancel' } } }),
+    expected: /can resume the "after 86400000" timer in state open/,
+  },
+  'two inline promises without targets are reordered': {
+    old: open({ invoke: [inlineWait, inlineRisk] }),
+    next: open({ invoke: [inlineRisk, inlineWait] }),
+    expected: { value: 'open', context: { output: 2 * MINUTE } },
+  },
+  'an inline promise without a target changes, and another is added before it': {
+    old: open({ invoke: { src: fromPromise(() => wait$1(MINUTE)), onDone: keepOutput } }),
+    next: open({ invoke: [inlineRisk, inlineWait] }),
+    expected: /can resume actor "0" in state open/,
   },
   'two promises are reordered': {
     old: open({ invoke: [assess, charge] }),
