@@ -1,3 +1,4 @@
+import { brandClass } from '../wire/brand-class.ts';
 import { errorCodes, type ErrorName, isDefinite, getErrorCodeName } from '../wire/error-codes.ts';
 
 /**
@@ -38,6 +39,7 @@ export class RpcError extends Error {
     return isDefinite(this.code);
   }
 }
+brandClass(RpcError, 'rpcError');
 
 /**
  * Returns whether a value is an `RpcError` and, if `reason` is given, whether it has that reason.

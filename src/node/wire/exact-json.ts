@@ -1,3 +1,5 @@
+import { brandClass } from './brand-class.ts';
+
 /**
  * The prefix for numbers that are encoded as strings so that `JSON.parse` and `JSON.stringify`
  * preserve their digits. Never change it: services store it on disk and accept it over HTTP.
@@ -31,6 +33,7 @@ export class ExactNumber {
     return EXACT_NUMBER_PREFIX + this.text;
   }
 }
+brandClass(ExactNumber, 'exactNumber');
 
 /** Returns whether a value is a parsed JSON integer that is too large for a JavaScript number. */
 export function isLargeInteger(value: unknown): value is ExactNumber {
