@@ -36,6 +36,8 @@ export interface SearchMode extends IdCounters {
   mergesMore: boolean;
 }
 
+export type PreparedSearch = ReturnType<typeof prepareSearch>;
+
 /**
  * Builds the model, the initial state, and the invariants for a cluster.
  *

@@ -50,17 +50,22 @@ export class Invariants {
    * Describes the violation in a cluster state, or returns `undefined`. `cluster` holds the node
    * state IDs, the network ID, and the history ID.
    */
-  findViolation(cluster: Int32Array): string | undefined {
+  findViolation(cluster: Int32Array): { text: string; isDeadlock: boolean } | undefined {
     const { model, finalReads } = this.#options;
     const { behavior, clients } = model;
     for (let node = 0; node < cluster.length - 2; node++) {
       const { failure } = behavior.states[cluster[node]!]!;
-      if (failure !== undefined) return failure;
+      if (failure !== undefined) return { text: failure, isDeadlock: false };
     }
-    const { problem = this.#findDeadlock(cluster) } = this.#evaluateViews(cluster);
-    if (problem !== undefined) return problem;
-    if (!finalReads) return clients.findViolation(cluster.at(-1) as number);
-    return this.defersFinalReads ? undefined : finalReads.checkAfterRecovery(cluster);
+    const { problem } = this.#evaluateViews(cluster);
+    if (problem !== undefined) return { text: problem, isDeadlock: false };
+    const deadlock = this.#findDeadlock(cluster);
+    if (deadlock !== undefined) return { text: deadlock, isDeadlock: true };
+    if (finalReads && this.defersFinalReads) return undefined;
+    const text = finalReads
+      ? finalReads.checkAfterRecovery(cluster)
+      : clients.findViolation(cluster.at(-1) as number);
+    return text === undefined ? undefined : { text, isDeadlock: false };
   }
 
   /**
