@@ -7,6 +7,7 @@ import { type ActorRequestBody, isOwnerRequest, type OwnerRequest } from './acto
 import { createNotOwnerError, validateActorRequest } from './errors.ts';
 import type { Keep } from './host/actor-writer.ts';
 import type { SharedLimits } from './host/host-environment.ts';
+import type { Definitions } from './messaging/definition.ts';
 import type { DeliveryUpdates, PersistedChange } from './stored-state.ts';
 import { OwnerSession, type ServiceSettings } from './owner-session.ts';
 import { buildSampleRequests, describeMachine } from './queries/describe-machine.ts';
@@ -37,6 +38,7 @@ export interface ShardContext {
   /** Serves a command for an actor of any shard. */
   route(body: Body): Promise<object>;
   limits: SharedLimits;
+  definitions: Definitions;
 }
 
 /** Raft or PostgreSQL. A back end stores the actors, elects their owner, and carries requests to it. */
@@ -127,6 +129,7 @@ export class ActorRequestHandler {
       directory,
       sendToService,
       sharedLimits: shard?.limits,
+      definitions: shard?.definitions,
     };
     return (this.#session = new OwnerSession(this.#settings, environment));
   }

@@ -21,6 +21,8 @@ export interface ActorStorage {
   machineVersion: { chart: string; renamed: string };
   /** Differs between two versions of the machine if `needsMigration` can differ. */
   migrationKey: string;
+  /** Returns what distinguishes this definition of the machine from others. `version` can be empty. */
+  identifyDefinition(): { digest: string; version: string };
   /** Returns whether an actor must be migrated now instead of on its next event. */
   needsMigration(actor: PersistedActor, charts: Charts | undefined): boolean;
   createHandler(backend: ActorBackend): ActorRequestHandler;

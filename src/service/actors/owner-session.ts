@@ -23,7 +23,7 @@ export interface ServiceSettings
 
 interface SessionEnvironment extends Pick<
   HostOptions,
-  'keep' | 'log' | 'directory' | 'sharedLimits'
+  'keep' | 'log' | 'directory' | 'sharedLimits' | 'definitions'
 > {
   store: ActorStore;
   token: number;
@@ -39,7 +39,8 @@ export class OwnerSession {
   readonly #environment: SessionEnvironment;
 
   constructor(settings: ServiceSettings, environment: SessionEnvironment) {
-    const { store, token, keep, log, directory, sharedLimits, sendToService } = environment;
+    const { store, token, keep, log, directory, sharedLimits, definitions, sendToService } =
+      environment;
     this.token = token;
     this.#environment = environment;
     this.host = new ActorHost({
@@ -47,6 +48,7 @@ export class OwnerSession {
       directory,
       source: store.source,
       sharedLimits,
+      definitions,
       state: () => store.state as HostedActorsState,
       isFull: () => store.isFull,
       version: () => store.version,

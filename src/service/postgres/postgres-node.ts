@@ -9,6 +9,7 @@ import type { ActorProgram } from '../actors/actor-storage.ts';
 import { describeShards, getShardMetrics } from './node-status.ts';
 import { errorBody, Peers } from './peers.ts';
 import { Shard, type ShardOptions } from './shard.ts';
+import type { DefinitionRegistry } from './shards/definitions.ts';
 import { listShards } from './shards/layout.ts';
 import { endMembership, getShare, listMembers, renewMembership } from './shards/membership.ts';
 import { Permits } from './shards/permits.ts';
@@ -26,7 +27,9 @@ export interface PostgresNodeOptions extends Pick<
   'tables' | 'leaseMs' | 'cacheBytes' | 'keyRetentionMs' | 'log'
 > {
   program: ActorProgram;
+  /** These two are absent if the machine has no shards. */
   shardCount: number | undefined;
+  definitions: DefinitionRegistry | undefined;
 }
 
 /** A process that serves one machine. It competes for the leases, and routes each request to its shard. */
@@ -50,13 +53,14 @@ export class PostgresNode {
   #isStopped = false;
 
   constructor(options: PostgresNodeOptions) {
-    const { program, tables, shardCount, cacheBytes, leaseMs } = options;
+    const { program, tables, shardCount, cacheBytes, leaseMs, definitions } = options;
     const peers = (this.#peers = new Peers(tables));
     this.#options = options;
     this.#permits = new Permits(tables, leaseMs);
-    const shared = {
+    const shared = definitions && {
       route: async (body: Body) => unwrapReply(await this.#router.handle('', body)),
       limits: this.#permits,
+      definitions,
     };
     this.#shards = listShards(tables, shardCount).map(
       (shardTables) =>
@@ -175,6 +179,7 @@ export class PostgresNode {
     if (shardCount === undefined && shards[0]?.running) return;
     if (shardCount !== undefined && performance.now() > this.#renewedAt + leaseMs / 3) {
       await renewMembership(tables, this.#mayAcquire ? leaseMs : 0);
+      await this.#options.definitions?.renew(leaseMs);
       this.#renewedAt = performance.now();
     }
     const leases = await readLeases(tables, tables.database.control);

@@ -17,8 +17,8 @@ export interface ShardOptions extends Omit<OwnerOptions, 'lease' | 'handler'> {
   peers: Peers;
   /** Returns why requests cannot get through to an owner in another process, if they cannot. */
   getForwardingProblem(owner: string): string | undefined;
-  /** What all shards of this process share. Unused if the machine has no shards. */
-  shared: Omit<ShardContext, 'index'>;
+  /** What all shards of this process share. Absent if the machine has no shards. */
+  shared: Omit<ShardContext, 'index'> | undefined;
 }
 
 /**
@@ -43,7 +43,7 @@ export class Shard {
     this.lease = new Lease(tables, leaseMs);
     this.#handler = storage.createHandler({
       log,
-      ...(tables.shard && { shard: { index: tables.shard.index, ...shared } }),
+      ...(shared && { shard: { index: tables.shard?.index ?? 0, ...shared } }),
       getProblem: () => this.problem,
       now: () => performance.now(),
       isPeer: (source) => source === PEER,

@@ -13,12 +13,18 @@ import { renameDeliveredEvent } from '../migration/pending-events.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import { getActorStatus, machineDefinesEvent, stringifyStateValue } from '../system/states.ts';
 import type { Delivery } from '../store/deliveries.ts';
+import { isLater } from '../messaging/definition.ts';
 import { decodeSentEvent } from '../messaging/delivery.ts';
 import { type Reference, getRootActorSessionId } from '../messaging/reference.ts';
 import { getCreateOn, getRedactedNames } from '../machine-module.ts';
 
 /** Limit on the reason for a rejection, in characters. Both the sender and the receiver store it. */
 const MAX_REASON_LENGTH = 4000;
+
+const WAITS_FOR_DEPLOYMENT =
+  'The receiver runs an earlier definition of the machine than the one that sent the event. The event is delivered when the deployment reaches the receiver.';
+const ROLLED_BACK =
+  'The definition of the machine that sent the event was rolled back. Resend the event if the current definition handles it correctly, or deploy one that does.';
 
 /** The command that a sender's service uses to deliver an event. */
 type ReceiveCommand = Extract<ActorCommand, { type: 'receive' }>;
@@ -41,6 +47,8 @@ export interface DeliveryResponse {
   refused?: string;
   /** The reason that the receiver is temporarily blocked. The sender retries. */
   waits?: string;
+  /** Set with `waits` if only the events of the sender's definition must wait. */
+  isDefinitionLater?: true;
 }
 
 /**
@@ -89,8 +97,8 @@ export async function receiveDelivery(
   environment: HostEnvironment,
   runStep: ActorStepRunner,
 ): Promise<DeliveryResponse> {
-  const { name, machine, module, state, writer, now } = environment;
-  const { id, key, stream, number, from, sessionId } = command;
+  const { name, machine, module, state, writer, now, definitions } = environment;
+  const { id, key, stream, number, from, sessionId, definition } = command;
   const sent = decodePayload(command) as AnyEventObject;
   const arrival = { stream, number, from: from.machine, type: String(sent?.type) };
   const previous = findPreviousResponse(state(), command);
@@ -103,6 +111,10 @@ export async function receiveDelivery(
     await writer.recordDeliveries({ arrivals: [{ ...arrival, refusal }] });
     return { refused: refusal };
   };
+  if (definition && definitions && isLater(definition, definitions.own)) {
+    if (await definitions.isRolledBack(definition)) return reject(ROLLED_BACK);
+    return { waits: WAITS_FOR_DEPLOYMENT, isDefinitionLater: true };
+  }
   const type = renameDeliveredEvent(arrival.type, command, machine, module?.renamed);
   if (type === null) {
     await writer.recordDeliveries({ arrivals: [{ ...arrival, isIgnored: true }] });
@@ -183,15 +195,22 @@ const handlesUndelivered = (logic: unknown) =>
  * Notifies an actor that an event it sent was rejected. If the actor doesn't handle the
  * notification, the delivery becomes a dead letter.
  *
- * @returns `isOver: false` if the actor is failed or blocked on a migration, so the caller must try
- *   again later.
+ * @returns `isOver: false` if the actor is failed, is blocked on a migration, or runs an earlier
+ *   definition than the one that sent the event, so the caller must try again later.
  */
 export async function notifyUndelivered(
   { id, delivery, problem }: RejectionCommand,
-  { machine, state, writer, now }: HostEnvironment,
+  { machine, state, writer, now, definitions }: HostEnvironment,
   runStep: ActorStepRunner,
 ): Promise<{ isOver: boolean }> {
-  const { key, from, to } = delivery;
+  const { key, from, to, definition } = delivery;
+  if (definition && definitions && isLater(definition, definitions.own)) {
+    if (!(await definitions.isRolledBack(definition))) return { isOver: false };
+    // The handler could misread the event. Only an operator can decide to resend it to this definition.
+    const next = { ...delivery, problem: ROLLED_BACK, definition: undefined };
+    await writer.recordDeliveries({ settled: [{ id, key, next }] });
+    return { isOver: true };
+  }
   const actor = state().actors.get(id);
   let wasHandled = false;
   const child = getRootActorSessionId(from) !== from && { to: from };

@@ -67,7 +67,7 @@ export class SystemCache {
   readonly #runInContext: ContextRunner;
   readonly #effectRunner: EffectRunner;
   readonly #committedStates = new CommittedStateRegistry();
-  readonly #sequencer = new DeliverySequencer();
+  readonly #sequencer: DeliverySequencer;
   /** By actor ID. The first entry is the least recently used. */
   readonly #cache = new Map<string, ActorSystem>();
 
@@ -82,6 +82,7 @@ export class SystemCache {
     this.#inboxes = inboxes;
     this.#runInContext = runInContext;
     this.#effectRunner = new EffectRunner(environment);
+    this.#sequencer = new DeliverySequencer(environment.definitions?.own);
   }
 
   stop(): void {

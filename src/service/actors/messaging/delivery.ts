@@ -1,7 +1,7 @@
 import type { AnyEventObject } from 'xstate';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { isPlainJson, pack, unpack } from '../serialization.ts';
-import type { Delivery, SentEvent } from '../store/deliveries.ts';
+import type { Definition, Delivery, SentEvent } from '../store/deliveries.ts';
 import { isActor } from '../system/persisted-actor.ts';
 import { checkExpansion } from '../values/expansion.ts';
 import { ValueError } from '../values/properties.ts';
@@ -66,6 +66,12 @@ type Cause = { type: string; hops?: number; delivery?: Delivery } | undefined;
 export class DeliverySequencer {
   /** The stream ID and last sequence number, by slot and receiving machine. */
   readonly #streams = new Map<string, { stream: string; count: number }>();
+  readonly #definition: Definition | undefined;
+
+  /** @param definition the senders' definition, if their machine has shards */
+  constructor(definition?: Definition) {
+    this.#definition = definition;
+  }
 
   /**
    * Converts sent events to outbox entries. Returns `undefined` if there are none.
@@ -86,7 +92,9 @@ export class DeliverySequencer {
     }
     const hops = cause?.delivery?.hops ?? cause?.hops ?? 0;
     return sent.map((event) => {
-      const delivery = { ...event, ...this.next(event.to), at, hops: hops + 1 };
+      const delivery: Delivery = { ...event, ...this.next(event.to), at, hops: hops + 1 };
+      if (this.#definition && event.to.machine === sender.machine)
+        delivery.definition = this.#definition;
       if (hops < MAX_HOPS) return delivery;
       const problem = `Possible infinite loop between ${formatActorReference(sender)} and ${formatActorReference(event.to)}: ${MAX_HOPS} events triggered each other with no client request, timer, or promise in between`;
       return { ...delivery, problem };

@@ -31,8 +31,8 @@ const SERVICE_ERRORS = [
 ] as const;
 
 /**
- * A failure that blocks all deliveries to one service or one actor. One delivery keeps retrying,
- * and the others wait for `cleared`.
+ * A failure that blocks a group of deliveries (see `getBlockerKeys`). One delivery keeps retrying,
+ * and the others wait for `cleared`. The one that retries never waits, so blockers cannot deadlock.
  */
 interface Blocker {
   blockerKey: string;
@@ -91,7 +91,6 @@ export class OutboxDispatcher {
   readonly #queues = new Map<string, Queue>();
   /** The queue of each pending delivery, by delivery key. */
   readonly #queueByKey = new Map<string, Queue>();
-  /** Active blockers, keyed by machine and slot (for a service, whose shards fail separately) or by machine and ID. */
   readonly #blockers = new Map<string, Blocker>();
   /** The requests in progress and the queued ones, by the receiver's slot. */
   readonly #requests = Array.from({ length: SLOT_COUNT }, () => ({
@@ -139,8 +138,8 @@ export class OutboxDispatcher {
   }
 
   /** Returns the error that is blocking a pending delivery, if any. */
-  getBlockingError({ to, key }: Delivery): string | undefined {
-    return (this.#findBlocker(to) ?? this.#queueByKey.get(key))?.problem;
+  getBlockingError(delivery: Delivery): string | undefined {
+    return (this.#findBlocker(delivery) ?? this.#queueByKey.get(delivery.key))?.problem;
   }
 
   /** Stops retrying. The next owner resumes from the persisted outbox. */
@@ -158,16 +157,11 @@ export class OutboxDispatcher {
     return !this.#hasStopped && this.#queueByKey.has(key);
   }
 
-  /**
-   * Returns the blocker that a delivery must wait for, ignoring the one that the delivery itself
-   * created.
-   */
-  #findBlocker(to: Delivery['to'], ownBlocker?: Blocker): Blocker | undefined {
-    const [service, actor] = getBlockerKeys(to);
-    // Check the service first. Otherwise, the holders of a service blocker and an actor blocker
-    // could deadlock.
-    const blocker = this.#blockers.get(service) ?? this.#blockers.get(actor);
-    return blocker === ownBlocker ? undefined : blocker;
+  #findBlocker(delivery: Delivery): Blocker | undefined {
+    if (this.#blockers.size === 0) return undefined;
+    const { service, definition, actor } = getBlockerKeys(delivery);
+    const blockers = this.#blockers;
+    return blockers.get(service) ?? blockers.get(definition) ?? blockers.get(actor);
   }
 
   async #run(id: string, queue: Queue, pair: string): Promise<void> {
@@ -212,14 +206,15 @@ export class OutboxDispatcher {
     let ownBlocker: Blocker | undefined;
     try {
       for (let pauseMs = RETRY_MS, waitedMs = 0; this.#isPending(delivery);) {
-        const blocker = this.#findBlocker(to, ownBlocker);
+        const blocker = !ownBlocker && this.#findBlocker(delivery);
         if (blocker) {
           await blocker.cleared;
           continue;
         }
         const result = await this.#withinLimit(to.id, async () => {
           // Either condition may have changed during the wait.
-          if (this.#findBlocker(to, ownBlocker) || !this.#isPending(delivery)) return undefined;
+          const isBlocked = !ownBlocker && this.#findBlocker(delivery);
+          if (isBlocked || !this.#isPending(delivery)) return undefined;
           return this.#attempt(id, delivery, retryState);
         });
         if (!result) continue;
@@ -294,14 +289,14 @@ export class OutboxDispatcher {
     delivery: Delivery,
     retryState: RetryState,
   ): Promise<{ response: DeliveryResponse } | Failure> {
-    const [service, actor] = getBlockerKeys(delivery.to);
+    const { service, definition, actor } = getBlockerKeys(delivery);
     const { hasFailed, wasReachable } = retryState;
     retryState.wasReachable = false;
     try {
       const response = await this.#send(id, delivery);
       return response.waits === undefined
         ? { response }
-        : { problem: response.waits, blockerKey: actor };
+        : { problem: response.waits, blockerKey: response.isDefinitionLater ? definition : actor };
     } catch (error) {
       const problem = getErrorMessage(error);
       if (error instanceof RequestTooLargeError) return { response: { refused: problem } };
@@ -318,12 +313,12 @@ export class OutboxDispatcher {
 
   /** @throws RpcError when the request fails, or the response does not acknowledge this delivery */
   async #send(id: string, delivery: Delivery): Promise<DeliveryResponse> {
-    const { to, from, event: packed, key, stream, number, hops } = delivery;
+    const { to, from, event: packed, key, stream, number, hops, definition } = delivery;
     const sender = { machine: this.#environment.machine, id, sessionId: from };
     const request = { type: 'receive', ...to, from: sender, packed, key, stream, number, hops };
     const response: DeliveryResponse & { delivery?: unknown } = await this.#environment.ask(
       to.machine,
-      request,
+      definition ? { ...request, definition: { ...definition } } : request,
     );
     if (response.delivery === key) return response;
     // A proxy can also send a response without the key, so it counts only from a release that never echoes the key.
@@ -357,7 +352,9 @@ export class OutboxDispatcher {
 /** Waits without keeping the process alive. */
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms).unref());
 
-const getBlockerKeys = ({ machine, id }: Delivery['to']): [service: string, actor: string] => [
-  JSON.stringify([machine, getSlot(id)]),
-  JSON.stringify([machine, id]),
-];
+/** Returns the groups that a delivery belongs to. The shards of a service fail and are deployed separately. */
+const getBlockerKeys = ({ to: { machine, id }, definition }: Delivery) => ({
+  service: JSON.stringify([machine, getSlot(id)]),
+  definition: JSON.stringify([machine, getSlot(id), definition?.deployedAt]),
+  actor: JSON.stringify([machine, id]),
+});

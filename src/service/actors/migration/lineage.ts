@@ -114,7 +114,7 @@ export function digestContext(machine: AnyStateMachine, context: unknown): strin
 const VERSION_NUMBER = /^v?\d+(?:[.-]\d+)*$/;
 
 /** Returns whether version `a` is known to precede `b`. A machine without a version comes first. */
-function hasLowerNumber(a: string, b: string): boolean {
+export function hasLowerNumber(a: string, b: string): boolean {
   if (a === '') return b !== '';
   if (!VERSION_NUMBER.test(a) || !VERSION_NUMBER.test(b)) return false;
   return a.replace('v', '').localeCompare(b.replace('v', ''), 'en', { numeric: true }) < 0;

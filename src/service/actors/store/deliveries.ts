@@ -17,6 +17,14 @@ export interface SentEvent {
   from: string;
 }
 
+/** Identifies the code of a machine that has shards. See `isLater`. */
+export interface Definition {
+  /** When a process first started with this code, in milliseconds since 1970. */
+  deployedAt: number;
+  /** The machine's `version`, or an empty string. */
+  version: string;
+}
+
 /** A sent event that the receiver has not acknowledged yet, or that was rejected. */
 export interface Delivery extends SentEvent {
   /** Globally unique. */
@@ -30,6 +38,8 @@ export interface Delivery extends SentEvent {
    * promise in between.
    */
   hops: number;
+  /** The definition that sent the event. Present only between the actors of one machine that has shards. */
+  definition?: Definition | undefined;
   /**
    * Why the delivery was rejected or stopped. If set, the delivery is a dead letter and is retained
    * until it is resent or dropped.

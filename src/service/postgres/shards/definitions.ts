@@ -1,0 +1,90 @@
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import { type Definitions, isLater } from '../../actors/messaging/definition.ts';
+import type { Definition } from '../../actors/store/deliveries.ts';
+import { createBatchReader } from '../owner/batch-reader.ts';
+import { getLeaseEnd, REQUIRE_FLUSH } from '../tables/lease.ts';
+import type { Tables } from '../tables/schema.ts';
+
+/** A definition counts as rolled back after no process has run it for this long. A restart takes less. */
+const ROLLBACK_AFTER_MS = 60_000;
+
+/** The order of this many definitions is remembered. */
+const MAX_DEFINITIONS = 100;
+
+const getRowPrefix = ({ machine }: Tables) => `${machine}@`;
+
+/** Selects the definitions, given their prefix as `$1`. Another machine's name can have that prefix too. */
+const IS_DEFINITION = `starts_with(machine, $1) AND token = -1`;
+
+/**
+ * Records the order in which the definitions of a sharded machine were first deployed. Each has a
+ * row in `machines` that is named `MACHINE@DIGEST`. Its `clock` is `deployedAt`, its `header` has the
+ * machine's `version`, and its lease is renewed by the processes that run it.
+ */
+export class DefinitionRegistry implements Definitions {
+  readonly own: Definition;
+  readonly #tables: Tables;
+  readonly #rowName: string;
+  readonly #listRunning: () => Promise<Definition[]>;
+
+  private constructor(tables: Tables, rowName: string, own: Definition) {
+    const { database, schema } = tables;
+    this.own = own;
+    this.#tables = tables;
+    this.#rowName = rowName;
+    this.#listRunning = createBatchReader(async () => {
+      const rows = await database.read<{ clock: number; header: string }>(
+        `SELECT clock, header FROM ${schema}.machines WHERE ${IS_DEFINITION} AND lease_until > now()`,
+        [getRowPrefix(tables)],
+      );
+      return rows.map(toDefinition);
+    });
+  }
+
+  /** Adds this process's definition unless it is known, and deletes those that ran longest ago. */
+  static async register(tables: Tables, storage: ActorStorage): Promise<DefinitionRegistry> {
+    const { database, schema } = tables;
+    const { digest, version } = storage.identifyDefinition();
+    const prefix = getRowPrefix(tables);
+    // Unlike a counter, a time also orders the deliveries that are restored into an empty schema.
+    const [row] = await database.control<{ clock: number; header: string }>(
+      `DELETE FROM ${schema}.machines WHERE machine <> $2 AND machine IN (
+         SELECT machine FROM ${schema}.machines WHERE ${IS_DEFINITION}
+         ORDER BY lease_until DESC OFFSET ${MAX_DEFINITIONS - 1});
+       INSERT INTO ${schema}.machines (machine, token, lease_until, header, clock)
+       SELECT $2::text, -1, ${getLeaseEnd(ROLLBACK_AFTER_MS)}, $3::text,
+         greatest(floor(extract(epoch FROM clock_timestamp()) * 1000), max(clock) + 1)
+       FROM ${schema}.machines WHERE ${IS_DEFINITION}
+       ON CONFLICT (machine) DO UPDATE SET lease_until = excluded.lease_until
+       RETURNING clock, header, ${REQUIRE_FLUSH}`,
+      [prefix, prefix + digest, JSON.stringify({ machineVersion: version })],
+    );
+    return new DefinitionRegistry(
+      tables,
+      prefix + digest,
+      toDefinition(row as NonNullable<typeof row>),
+    );
+  }
+
+  /** Records that this process still runs its definition. */
+  async renew(leaseMs: number): Promise<void> {
+    const { database, schema } = this.#tables;
+    await database.control(
+      `UPDATE ${schema}.machines SET lease_until = ${getLeaseEnd(Math.max(ROLLBACK_AFTER_MS, leaseMs))} WHERE machine = $1`,
+      [this.#rowName],
+    );
+  }
+
+  async isRolledBack(definition: Definition): Promise<boolean> {
+    try {
+      return (await this.#listRunning()).every((running) => isLater(definition, running));
+    } catch {
+      return false; // The owners of the shards report database errors.
+    }
+  }
+}
+
+const toDefinition = ({ clock, header }: { clock: number; header: string }): Definition => ({
+  deployedAt: Number(clock),
+  version: JSON.parse(header).machineVersion,
+});
