@@ -32,6 +32,7 @@ export function describeActorTiming(
       return { ...getTimerLabel(chart, event), when, note: when };
     }),
     ...running.map(({ id, beganAt: startedAt, times }) => {
+      if (times === 0) return { ...getInvocationLabel(chart, id), when: 'queued', note: 'queued' };
       const elapsedMs = startedAt === undefined ? 0 : now - Date.parse(startedAt);
       const elapsedText = elapsedMs > 0 ? ` for ${formatTimeSpan(elapsedMs)}` : '';
       const attempt = times === 1 ? 'first attempt' : `attempt ${times}`;

@@ -119,6 +119,10 @@ export class EffectRunner {
     }
   }
 
+  hasConcurrencyLimit(name: string): boolean {
+    return this.#getLimit(name).concurrency !== undefined;
+  }
+
   /** Returns whether this runner has stopped, but still waits for a promise to settle. */
   isAbandoned(key: string): boolean {
     return this.#hasStopped && this.#calls.has(key);

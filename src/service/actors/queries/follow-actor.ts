@@ -33,7 +33,7 @@ export interface ActorDetails extends ActorView {
   timers?: { event: string; dueAt: string }[];
   /**
    * Running promises, callbacks, and observables. `times` is the number of starts, including
-   * re-executions after a restart.
+   * re-executions after a restart. A promise that is queued by a concurrency limit has no `beganAt`.
    */
   running?: { id: string; beganAt?: string; times: number }[];
   /** Its child machines, at any depth. */

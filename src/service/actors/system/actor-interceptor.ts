@@ -14,8 +14,13 @@ import type { AsyncContext } from './effects/async-context.ts';
 import type { EffectQueue } from './effects/effect-queue.ts';
 import { createContextCopier } from './initial-context.ts';
 import type { ActionTask, PersistedSystem } from './persisted-actor.ts';
-import { type ActorSystemHost, detachActorLogic, runAction } from './side-effects.ts';
-import type { StartRecord, SystemActor } from './system-actor.ts';
+import {
+  type ActorSystemHost,
+  detachActorLogic,
+  getEffectName,
+  runAction,
+} from './side-effects.ts';
+import { isQueued, type StartRecord, type SystemActor } from './system-actor.ts';
 import type { ActorTimerScheduler } from './timer-scheduler.ts';
 
 /**
@@ -88,8 +93,8 @@ export class ActorInterceptor implements ActorHooks<SystemActor> {
     actor.microstepCount = 0;
     const { logic } = actor;
     if (!isStateMachine(logic) && logic.start) {
-      actor.began = this.#recordStart(actor);
       actor.isPromise = isPromiseLogic(logic);
+      actor.began = this.#recordStart(actor);
       detachActorLogic(actor, this.#host, effects);
     }
     return {
@@ -178,15 +183,24 @@ export class ActorInterceptor implements ActorHooks<SystemActor> {
     });
   }
 
-  /** Returns the start time and the start count of a promise, callback, or observable. */
-  #recordStart({ sessionId, options: { snapshot: stored } }: SystemActor): StartRecord {
+  /**
+   * Returns the start time and the start count of a promise, callback, or observable. A promise with a
+   * concurrency limit is recorded as queued until it reports its start.
+   */
+  #recordStart(actor: SystemActor): StartRecord {
+    const { invocations, effectRunner } = this.#host;
+    const stored = actor.options.snapshot;
+    const isLimited = actor.isPromise && effectRunner.hasConcurrencyLimit(getEffectName(actor));
     if (!stored) {
       const { now: at, dueAt } = this;
+      if (isLimited) return { at: undefined, times: 0, dueAt: dueAt ?? at };
       return { at, times: 1, ...(dueAt !== undefined && { dueAt }) };
     }
     const { at, times, dueAt } = stored.began ?? { at: undefined, times: 1 };
-    const isRestart = stored.status === 'active' && !this.#host.invocations.has(sessionId);
+    const isRestart = stored.status === 'active' && !invocations.has(actor.sessionId);
     this.hasRestarts ||= isRestart;
+    if (isRestart && (isLimited || isQueued(stored.began)))
+      return { at: undefined, times, dueAt: dueAt ?? at ?? 0 };
     return { at, times: times + Number(isRestart), ...(dueAt !== undefined && { dueAt }) };
   }
 }

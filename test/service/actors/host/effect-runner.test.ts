@@ -6,6 +6,7 @@ import { fromCallback, fromPromise, setup } from 'xstate';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../../src/service/actors/actors-node.ts';
 import { PromiseMetrics } from '../../../../src/service/actors/host/promise-metrics.ts';
+import { isStuck } from '../../../../src/service/actors/queries/actor-filter.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 
 // These mocks let the code under test try to terminate the process without ending the test run.
@@ -74,6 +75,54 @@ test('promises above the concurrency limit are queued and start in the order of 
     running: 2,
     waiting: 0,
   });
+});
+
+const MINUTE = 60_000;
+
+const listStuck = ({ disk, now }: ActorHostFixture) =>
+  [...disk].flatMap(([id, actor]) => (isStuck(actor, now) ? [id] : []));
+
+test('the time that a promise is queued does not count toward being stuck', async () => {
+  const { fixture, charges } = createShop();
+  fixture.module = { limits: { charge: { concurrency: 1 } } };
+  fixture.restart();
+  for (const id of ['a', 'b']) await fixture.send(id, { type: 'pay' });
+  await fixture.pass(11 * MINUTE);
+  expect(listStuck(fixture)).toEqual(['a']);
+  expect(fixture.details('b').running).toEqual([{ id: expect.any(String), times: 0 }]);
+  charges[0]?.pay();
+  await fixture.pass(9 * MINUTE);
+  expect(listStuck(fixture)).toEqual([]);
+  expect(fixture.details('b').running).toMatchObject([
+    { beganAt: new Date(11 * MINUTE).toJSON(), times: 1 },
+  ]);
+  await fixture.pass(2 * MINUTE);
+  expect(listStuck(fixture)).toEqual(['b']);
+});
+
+test('a restart counts only for the promises that start again', async () => {
+  const { fixture, ids } = createShop();
+  fixture.module = { limits: { charge: { concurrency: 1 } } };
+  fixture.restart();
+  for (const id of ['b', 'a', 'c']) await fixture.send(id, { type: 'pay' });
+  const restart = async () => {
+    await fixture.host.drain();
+    await fixture.pass(1);
+    fixture.restart(true);
+    await fixture.host.wake('a');
+    await fixture.pass(0);
+  };
+  const listTimes = () => ['a', 'b', 'c'].map((id) => fixture.details(id).running?.[0]?.times);
+  for (let count = 0; count < 5; count++) await restart();
+  await fixture.pass(11 * MINUTE);
+  expect(ids()).toEqual(['b', 'a', 'a', 'a', 'a', 'a']);
+  expect(listTimes()).toEqual([5, 1, 0]);
+  expect(listStuck(fixture)).toEqual(['a']);
+
+  fixture.module = {};
+  await restart();
+  expect(listTimes()).toEqual([6, 2, 1]);
+  expect(fixture.details('c').running?.[0]?.beganAt).toBe(new Date(fixture.now).toJSON());
 });
 
 test('a promise that exceeds timeoutMs is aborted and takes the onError transition', async () => {
