@@ -102,6 +102,14 @@ test("the outcome is definite if the service rejects a retry by the request's ow
   await expect(client.acquire(lock)).rejects.toMatchObject({ code: 22, isDefinite: true });
 });
 
+test('the outcome stays unknown if the retry of an event finds no actor', async () => {
+  const { address } = await startNode([page(502), reply(409, 20)]);
+  const carts = await connect('cart', { address, totalTimeoutMs: 30_000 });
+  const send = () => carts.send('42', { type: 'pay' });
+  await expect(send()).rejects.toMatchObject({ code: 20, isDefinite: false });
+  await expect(send()).rejects.toMatchObject({ code: 20, isDefinite: true });
+});
+
 test('a write is repeated after a 502 only if the service deduplicates it', async () => {
   const options = { timeoutMs: 30_000, totalTimeoutMs: 30_000 };
   const [current, earliest] = [
