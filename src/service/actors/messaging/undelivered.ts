@@ -171,8 +171,16 @@ export async function resendOrDrop(
   const updates =
     request.type === 'drop' ? buildDropUpdates(state, request) : buildResendUpdates(state, request);
   const writeAll = async () => {
+    let count = 0;
     for (const settled of splitIntoBatches(updates, Infinity, MAX_BATCH_LENGTH)) {
-      await store.commit('keep', { token: state.token, changes: [], settled });
+      try {
+        await store.commit('keep', { token: state.token, changes: [], settled });
+      } catch (error) {
+        if (count === 0) throw error;
+        const text = `The request was interrupted after ${count} events: ${getErrorMessage(error)}`;
+        throw new RpcError('timeout', text);
+      }
+      count += settled.length;
     }
     return { events: updates.length };
   };

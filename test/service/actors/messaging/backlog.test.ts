@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, jest, test } from '@jest/globals';
+import { RpcError } from 'maelstate';
 import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
 import { createMachine } from 'xstate';
@@ -65,6 +66,22 @@ test('a slow resend responds after 3 seconds, continues, and logs a later failur
   expect([await response, writes]).toEqual([{ events: 3, isInProgress: true }, 1]);
   await jest.advanceTimersByTimeAsync(3000);
   expect(log.mock.calls).toEqual([[expect.stringContaining('leader changed'), 'warning']]);
+});
+
+test('a resend that fails after its first write has an unknown outcome', async () => {
+  const rejected = { to: receiver, event: 'x'.repeat(100_000), problem: 'rejected' };
+  const sent = new Map([['s1', ['a', 'b'].map((key) => ({ ...rejected, key }))]]);
+  const failAfter = (writes: number) => {
+    const store = {
+      latest: async () => ({ sent, token: 1 }) as unknown as HostedActorsState,
+      commit: async () => {
+        if (writes-- === 0) throw new RpcError('temporarily-unavailable', 'locked');
+      },
+    };
+    return resendOrDrop({ type: 'resend' }, store, () => {});
+  };
+  await expect(failAfter(0)).rejects.toMatchObject({ isDefinite: true });
+  await expect(failAfter(1)).rejects.toMatchObject({ isDefinite: false });
 });
 
 test('concurrent resend requests deliver each event once', async () => {
