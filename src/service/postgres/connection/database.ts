@@ -130,10 +130,23 @@ export class Database {
   }
 }
 
+/** Parsers by the OID of a column's type: `bool`, `int2`, `int4`, `float4`, `float8`, `json`, and `jsonb`. */
+const PARSERS = new Map<number, (text: string) => unknown>([
+  [16, (text) => text === 't'],
+  ...[21, 23, 700, 701].map((oid) => [oid, Number] as const),
+  ...[114, 3802].map((oid) => [oid, JSON.parse] as const),
+]);
+
+/** Replaces the driver's parsers, which an application can change. Other types, including `bigint`, stay text. */
+const types = { getTypeParser: (oid: number) => PARSERS.get(oid) ?? String };
+
 /** Returns the rows of the last statement in `text`. */
 async function send<Row>(connection: PostgresConnection, text: string, timeoutMs: number) {
   try {
-    const results = await withTimeout(connection.query(text), timeoutMs + NETWORK_MARGIN_MS);
+    const results = await withTimeout(
+      connection.query({ text, types }),
+      timeoutMs + NETWORK_MARGIN_MS,
+    );
     return [results].flat().at(-1)?.rows as Row[];
   } catch (error) {
     throw new DatabaseError(error, true);
