@@ -29,4 +29,29 @@ describeOnPostgres('the connections to PostgreSQL', () => {
     expect((await call(service, 'GET', '/account?count=state')).body.statuses.active).toBe(2);
     expect(postgres.logs.filter((line) => line.includes('retrying'))).toEqual([]);
   });
+
+  test('stay within their limit while the synchronous standby is away', async () => {
+    const service = await start(account, { shards: 16 });
+    await service.send('a', deposit);
+    onCleanup(() => postgres.server.configure('synchronous_standby_names', ''));
+    await postgres.server.configure('synchronous_standby_names', 'absent');
+    const waiting = `SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'`;
+    await eventually(async () => expect(await query(waiting)).not.toEqual([]));
+    const pending = call(service, 'POST', '/account/a', deposit);
+    // Each lane would replace its connection at least twice in this time.
+    for (let round = 0; round < 12; round++, await delay(1000)) {
+      void call(service, 'POST', `/account/other${round}`, deposit);
+      await eventually(async () => {
+        const sessions = await query(`SELECT FROM pg_stat_activity WHERE usename = 'app'`);
+        expect(sessions.length).toBeLessThanOrEqual(4);
+      });
+    }
+    expect([503, 504]).toContain((await pending).status);
+    await eventually(async () => expect(postgres.logs.join()).toContain('synchronous standby'));
+    expect((await call(service, 'GET', '/ready')).status).toBe(503);
+
+    await postgres.server.configure('synchronous_standby_names', '');
+    const balance = (await service.send('a', deposit)).context.balance;
+    expect((await pending).status === 503 ? [2] : [2, 3]).toContain(balance);
+  }, 120_000);
 });

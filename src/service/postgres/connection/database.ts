@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { DatabaseError, LOCK_TIMEOUT } from './database-error.ts';
 import { Lane, TaskQueue, withTimeout } from './lane.ts';
 import { createPool, type PostgresConnection, type PostgresPool } from './pool.ts';
@@ -21,8 +22,8 @@ export type Query = <Row>(text: string, values?: SqlValue[], timeoutMs?: number)
 const sharedDatabases = new WeakMap<PostgresPool, Database>();
 
 /**
- * Runs statements on three connections, and on a fourth during a backup or a restore. It keeps no
- * session state, so it works with PgBouncer.
+ * Runs statements on three connections. It opens a fourth after a statement gets no response, and
+ * another during a backup or a restore. It keeps no session state, so it works with PgBouncer.
  */
 export class Database {
   /** For the lease and for messages between processes. */
@@ -38,6 +39,8 @@ export class Database {
   /** The lanes that can be reserved, in order of importance. */
   readonly #lanes: Lane[];
   readonly #transactions: Lane;
+  /** For `#checkAbandoned`. */
+  readonly #monitor: Lane;
   readonly #timer: NodeJS.Timeout | undefined;
   #userCount = 0;
 
@@ -51,6 +54,7 @@ export class Database {
     const reads = new TaskQueue();
     this.read = (...args) => reads.run(() => this.write(...args), TIMEOUT_MS + NETWORK_MARGIN_MS);
     this.#transactions = new Lane(pool, false);
+    this.#monitor = new Lane(pool, false);
     pool.on('error', ignoreError);
     if (ownsPool) return;
     this.#checkReservations();
@@ -105,18 +109,51 @@ export class Database {
   #addLane(): Query {
     const lane = new Lane(this.#pool, !this.#ownsPool);
     this.#lanes.push(lane);
+    const tag = `/* ${randomUUID()} */ `;
     return async (text, values = [], timeoutMs = TIMEOUT_MS) => {
-      const statement = buildStatement(text, values, timeoutMs);
+      const statement = tag + buildStatement(text, values, timeoutMs);
       return lane.run(
         (connection, discard) =>
           send<never>(connection, statement, timeoutMs).catch((error: DatabaseError) => {
             // The connection may be broken, or lead to a server that is no longer the primary.
             if (error.code !== LOCK_TIMEOUT && !error.isRowRejected) discard();
+            if (error.mayHaveCommitted) lane.suspendUntil(() => this.#checkAbandoned(tag));
             throw error;
           }),
         timeoutMs + NETWORK_MARGIN_MS,
       );
     };
+  }
+
+  /**
+   * Neither a timeout nor a closed connection ends a commit that waits for a synchronous standby or
+   * a stalled disk. A lane that replaced its connection each time would use up the server's sessions.
+   *
+   * @param tag how the statements of a lane begin
+   * @throws DatabaseError unless the server shows that it has finished the lane's statements
+   */
+  async #checkAbandoned(tag: string): Promise<void> {
+    const statement = buildStatement(
+      `SELECT wait_event FROM pg_stat_activity
+       WHERE state = 'active' AND starts_with(query, $1) AND wait_event_type IS DISTINCT FROM 'Client'`,
+      [tag],
+      TIMEOUT_MS,
+    );
+    const [session] = await this.#monitor.run(
+      (connection, discard) =>
+        send<{ wait_event: string | null }>(connection, statement, TIMEOUT_MS).catch((error) => {
+          discard();
+          // The lane's next statement was not sent.
+          throw Object.assign(error, { mayHaveCommitted: false, isRowRejected: false });
+        }),
+      TIMEOUT_MS + NETWORK_MARGIN_MS,
+    );
+    if (!session) return;
+    const message =
+      session.wait_event === 'SyncRep'
+        ? 'timed out waiting for a synchronous standby. Restore the standby, or change synchronous_standby_names.'
+        : 'timed out, and the server is still running the statement';
+    throw new DatabaseError({ message });
   }
 
   /** Gives up a reservation if the pool is so small that the application would never get a connection. */

@@ -46,6 +46,7 @@ export class Lane {
   #connection: PostgresConnection | undefined;
   /** A request that outlived its timeout keeps its place in the pool's queue. */
   #connecting: Promise<void> | undefined;
+  #beforeConnect: (() => Promise<void>) | undefined;
   #backoff: { error: DatabaseError; delayMs: number; until: number } | undefined;
 
   constructor(pool: PostgresPool, isReserved: boolean) {
@@ -73,6 +74,11 @@ export class Lane {
     if (!this.#queue.isBusy) this.#release();
   }
 
+  /** Keeps the lane from getting another connection until `check` has resolved once. */
+  suspendUntil(check: () => Promise<void>): void {
+    this.#beforeConnect = check;
+  }
+
   /** Runs `work`, which must discard the connection if it may be broken or in a transaction. */
   run<T>(
     work: (connection: PostgresConnection, discard: () => void) => Promise<T>,
@@ -91,6 +97,8 @@ export class Lane {
     const backoff = this.#backoff;
     if (backoff && performance.now() < backoff.until) throw backoff.error;
     try {
+      if (this.#beforeConnect) await this.#beforeConnect();
+      this.#beforeConnect = undefined;
       this.#connecting ??= this.#pool
         .connect()
         .then((connection) => {
@@ -104,7 +112,7 @@ export class Lane {
       this.#backoff = undefined;
       return this.#connection;
     } catch (cause) {
-      const error = new DatabaseError(cause);
+      const error = cause instanceof DatabaseError ? cause : new DatabaseError(cause);
       const delayMs = backoff ? Math.min(2 * backoff.delayMs, MAX_BACKOFF_MS) : MIN_BACKOFF_MS;
       const until = performance.now() + delayMs * (0.5 + Math.random() / 2);
       this.#backoff = { error, delayMs, until };
