@@ -2,6 +2,7 @@ import type { Log } from '../../node/api/log.ts';
 import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
 import { isRpcError, RpcError } from '../../node/api/rpc-error.ts';
 import type { Body } from '../../node/wire/message.ts';
+import { rulesOutEarlierAttempts } from '../retry-outcome.ts';
 import { ActorReader, type ActorStore } from './actor-reader.ts';
 import { type ActorRequestBody, isOwnerRequest, type OwnerRequest } from './actor-requests.ts';
 import { createNotOwnerError, validateActorRequest } from './errors.ts';
@@ -209,8 +210,11 @@ export class ActorRequestHandler {
         const isIdempotent = isCommand
           ? request.key !== undefined
           : request.type !== 'resend' && request.type !== 'drop';
-        if (!(isTimeout && isIdempotent) && !isRpcError(error, 'temporarily-unavailable'))
-          throw error;
+        if (!(isTimeout && isIdempotent) && !isRpcError(error, 'temporarily-unavailable')) {
+          const isFinal =
+            !isCommand || !isRpcError(error) || rulesOutEarlierAttempts(error, request.type);
+          throw isFinal ? error : (timeoutError ?? error);
+        }
         // Prefer the timeout error: this attempt was rejected, but an earlier one may have been
         // applied.
         if (this.#hasStopped || backend.getProblem?.() !== undefined || backend.now() > deadline)
