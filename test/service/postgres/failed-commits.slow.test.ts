@@ -32,7 +32,7 @@ function createOrders() {
 
 const rename = (name: string) => ({ type: 'name', name });
 
-describeOnPostgres('when PostgreSQL refuses a commit', () => {
+describeOnPostgres('when PostgreSQL rejects a commit', () => {
   const postgres = usePostgres();
   const { start, query, holdOpen, onCleanup } = postgres;
   const expectReady = (service: any, status: number) =>
@@ -98,6 +98,18 @@ describeOnPostgres('when PostgreSQL refuses a commit', () => {
         onCleanup(() => set('off'));
         await set('on');
         return () => set('off');
+      },
+    ],
+    [
+      'transaction IDs are exhausted',
+      'wraparound',
+      async () => {
+        // The server reports this with the same SQLSTATE as an index entry that is too large.
+        await query(`CREATE FUNCTION @.fail() RETURNS trigger LANGUAGE plpgsql
+          AS $$ BEGIN RAISE program_limit_exceeded USING MESSAGE = 'wraparound'; END $$;
+          CREATE TRIGGER fail BEFORE INSERT ON @.actors EXECUTE FUNCTION @.fail();
+          CREATE TRIGGER fail BEFORE UPDATE ON @.machines EXECUTE FUNCTION @.fail()`);
+        return () => query('DROP FUNCTION @.fail CASCADE');
       },
     ],
     [

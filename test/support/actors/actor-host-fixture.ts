@@ -44,6 +44,8 @@ export class ActorHostFixture {
   retentionMs: number | undefined;
   directory: string | undefined;
   promiseMetrics: PromiseMetrics | undefined;
+  /** While this is set, every write fails with it and stores nothing. */
+  writeError: Error | undefined;
   host!: ActorHost;
   #state = actorStore.service.initial as ReplicatedActorsState;
   #generation = 0;
@@ -118,6 +120,7 @@ export class ActorHostFixture {
       state: () => this.#state,
       keep: async (change, untaken) => {
         await this.#writeGate;
+        if (this.writeError) throw this.writeError;
         if (this.#hasLostOwnership) {
           host.stop();
           throw new Error('Another node has taken over the actors');

@@ -1,10 +1,18 @@
+import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import type { DeliveryUpdates, PersistedChange } from '../stored-state.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
+import { getErrorMessage } from '../system/side-effects.ts';
 import type { IdempotencyRecord } from './idempotency.ts';
+
+/** The database rejected the rows of a write, for example because of a constraint. A retry would fail too. */
+export class RejectedWriteError extends Error {}
 
 /**
  * A back end's one write operation, named after the actor store's `keep` command. It commits its
  * arguments atomically, and rejects if ownership was lost. Hosts use it through `ActorWriter`.
+ *
+ * Only a `RejectedWriteError` or a definite `RpcError` shows that nothing was written. After any
+ * other error, the host's state may be out of date, so the back end must stop the host.
  */
 export type Keep = (
   change?: PersistedChange,
@@ -32,12 +40,24 @@ export interface ActorWriter {
   recordDeliveries(updates: DeliveryUpdates): Promise<unknown>;
 }
 
+/** Returns whether a write failed for a reason that says nothing about the actor or its step. */
+export const isStorageFailure = (error: unknown): error is RpcError =>
+  isRpcError(error, 'temporarily-unavailable') || (isRpcError(error) && !error.isDefinite);
+
+/** Keeps an unrecognized error from being taken for an error in the machine, which is definite. */
+function rethrowWithOutcome(error: unknown): never {
+  if (isRpcError(error) || error instanceof RejectedWriteError) throw error;
+  throw new RpcError('crash', `The outcome of a write is unknown: ${getErrorMessage(error)}`);
+}
+
 export function createActorWriter(keep: Keep): ActorWriter {
+  const write: Keep = (change, unhandled, deliveries) =>
+    keep(change, unhandled, deliveries).catch(rethrowWithOutcome);
   return {
-    confirmOwnership: () => keep(),
-    commitStep: ({ change, unhandled, deliveries }) => keep(change, unhandled, deliveries),
-    replaceActor: (id, actor) => keep({ id, actor }),
-    deleteActor: (id, record) => keep({ id, ...record }),
-    recordDeliveries: (updates) => keep(undefined, undefined, updates),
+    confirmOwnership: () => write(),
+    commitStep: ({ change, unhandled, deliveries }) => write(change, unhandled, deliveries),
+    replaceActor: (id, actor) => write({ id, actor }),
+    deleteActor: (id, record) => write({ id, ...record }),
+    recordDeliveries: (updates) => write(undefined, undefined, updates),
   };
 }

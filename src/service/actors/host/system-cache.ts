@@ -1,5 +1,4 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
-import { isRpcError } from '../../../node/api/rpc-error.ts';
 import type { ActorCommand } from '../actor-requests.ts';
 import { assertWithinStateLimit, createNotOwnerError } from '../errors.ts';
 import { DeliverySequencer } from '../messaging/delivery.ts';
@@ -49,9 +48,6 @@ export interface StepOptions {
   receipt?: Partial<PersistedChange> | undefined;
   deliveryUpdates?: DeliveryUpdates | undefined;
 }
-
-/** The storage back end permanently rejected an actor's record, for example because of a constraint. */
-export class RejectedWriteError extends Error {}
 
 /**
  * Holds the actor systems that are in memory, and their running side effects. A step takes a system
@@ -166,16 +162,11 @@ export class SystemCache {
         change.sent = this.#sequencer.createDeliveries(events, sender, now(), command, version?.());
         change.sent.forEach(({ key }, index) => deliveryContexts.set(key, sent[index]?.context));
       }
-      const written = writer.commitStep({
+      await writer.commitStep({
         change: Object.assign(change, wasApplied && receipt),
         unhandled: unhandledRecord,
         deliveries: wasApplied ? deliveryUpdates : undefined,
       });
-      try {
-        await written;
-      } catch (error) {
-        throw isRpcError(error) ? error : new RejectedWriteError(getErrorMessage(error));
-      }
     } else await writer.commitStep({ unhandled: unhandledRecord });
     if (hasFailed) {
       const where = stringifyStateValue(snapshot.value);

@@ -1,15 +1,16 @@
 import type { AnyMachineSnapshot } from 'xstate';
-import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
+import { RpcError } from '../../../node/api/rpc-error.ts';
 import { MAX_STEPS } from '../system/actor-interceptor.ts';
 import type { ActorSystem } from '../system/actor-system.ts';
 import type { ContextRunner } from '../system/effects/async-context.ts';
 import { MigrationBlockedError } from '../system/restore.ts';
 import { type EffectEvent, getErrorMessage } from '../system/side-effects.ts';
+import { isStorageFailure, RejectedWriteError } from './actor-writer.ts';
 import type { CrashLoopGuard } from './crash-loops/crash-loop-guard.ts';
 import type { ActorUpdate, HostEnvironment } from './host-environment.ts';
 import { Inbox, type InboxRouter } from './inbox.ts';
 import { logRateLimited } from './rate-limited-log.ts';
-import { RejectedWriteError, type StepOptions, type SystemCache } from './system-cache.ts';
+import type { StepOptions, SystemCache } from './system-cache.ts';
 
 /** How many expired timers of one actor get a separate write. The rest fire together. */
 const MAX_TIMER_STEPS = 100;
@@ -116,7 +117,7 @@ export class TurnRunner {
       if (this.#guard.isInterrupted(id) && !(await this.#guard.admit(id))) return true;
       if (this.#exists(id)) await this.#catchUp(id, this.#systems.load(id));
     } catch (error) {
-      if (isRpcError(error, 'temporarily-unavailable')) return false;
+      if (isStorageFailure(error)) return false;
       await this.#report(id, error);
       if (error instanceof RejectedWriteError) await this.#failActor(turn, error);
     }
@@ -184,7 +185,7 @@ export class TurnRunner {
         return undefined;
       } catch (error) {
         if (this.#systems.hasStopped) return error;
-        if (!isRpcError(error, 'temporarily-unavailable')) {
+        if (!isStorageFailure(error)) {
           await this.#report(id, error);
           return error;
         }

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { createNotOwnerError } from '../../actors/errors.ts';
+import { RejectedWriteError } from '../../actors/host/actor-writer.ts';
 import { DatabaseError, LOCK_TIMEOUT, STATEMENT_TIMEOUT } from '../connection/database-error.ts';
 import type { Lease } from '../tables/lease.ts';
 import type { RowChanges } from '../tables/rows.ts';
@@ -40,14 +41,18 @@ interface QueuedWrite<Write> {
   reject(error: Error): void;
 }
 
-/** A write failed because of its own rows, so the other writes of its batch can succeed. */
+/** A write seems to have failed because of its own rows, so the other writes of its batch can succeed. */
 class RowError extends Error {
-  constructor(cause: DatabaseError) {
-    // A plain error is permanent, and the host treats it like an error in the machine.
-    const reply = cause.isRowRejected ? new Error(cause.message) : toUnavailable(cause);
-    super(cause.message, { cause: reply });
+  declare readonly cause: Error;
+
+  constructor(cause: Error) {
+    super(cause.message, { cause });
   }
 }
+
+/** Serializing a value that is too large, too deeply nested, or circular throws one of these. */
+const isEncodingError = (error: unknown): error is Error =>
+  ['RangeError', 'TypeError'].includes((error as Error | undefined)?.name as string);
 
 export const toUnavailable = ({ message }: Error) =>
   new RpcError('temporarily-unavailable', message);
@@ -80,7 +85,7 @@ export class Committer<Write> {
    * Resolves after the commit.
    *
    * @throws RpcError `timeout` if the write may have committed, or `temporarily-unavailable`
-   * @throws Error if the database rejected the write's rows
+   * @throws RejectedWriteError if the write's rows cannot be encoded, or the database rejected them
    */
   submit(write: Write, length = 0): Promise<void> {
     if (this.#isStopped) return Promise.reject(createNotOwnerError());
@@ -128,9 +133,11 @@ export class Committer<Write> {
 
   async #commit(writes: QueuedWrite<Write>[]): Promise<void> {
     for (let batch = writes; batch.length > 0;) {
-      const { changes, clock, finish } = this.#target.prepare(batch.map(({ write }) => write));
+      let changes: RowChanges = {};
       try {
-        const duplicates = await this.#write(changes, clock);
+        const prepared = this.#prepare(batch);
+        ({ changes } = prepared);
+        const duplicates = await this.#write(changes, prepared.clock);
         if (duplicates) {
           batch = batch.filter(({ write, reject }) => {
             if (!this.#target.hasKey(write, duplicates)) return true;
@@ -140,22 +147,50 @@ export class Committer<Write> {
           continue;
         }
         if (changes.actors) this.#recover();
-        finish(this.seq);
+        prepared.finish(this.seq);
         for (const { resolve } of batch) resolve();
         return;
-      } catch (error) {
-        if (error instanceof RowError) {
-          if (batch.length === 1) return batch[0]?.reject(error.cause as Error);
+      } catch (thrown) {
+        if (thrown instanceof RowError && batch.length > 1) {
           await this.#commit(batch.slice(0, batch.length / 2));
           return this.#commit(batch.slice(batch.length / 2));
         }
-        if (!(error instanceof DatabaseError)) throw error;
+        if (!(thrown instanceof RowError || thrown instanceof DatabaseError)) throw thrown;
+        const error = thrown instanceof RowError ? await this.#diagnose(thrown.cause) : thrown;
+        if (!(error instanceof DatabaseError)) return batch[0]?.reject(error);
         if (this.#recordFailure(error, changes) || this.#isStopped) {
           for (const { reject } of batch) reject(toUnavailable(error));
           return;
         }
         await delay(RETRY_MS);
       }
+    }
+  }
+
+  #prepare(batch: QueuedWrite<Write>[]): PreparedCommit {
+    try {
+      return this.#target.prepare(batch.map(({ write }) => write));
+    } catch (error) {
+      throw isEncodingError(error) ? new RowError(error) : error;
+    }
+  }
+
+  /**
+   * Returns the error for a single write that failed at its rows. An SQLSTATE doesn't show that the
+   * rows are at fault: a server near transaction ID wraparound reports the same one as an oversized
+   * index entry. So the rows count as rejected only if a write without them succeeds.
+   *
+   * @returns a `DatabaseError` if other writes would fail too
+   */
+  async #diagnose(error: Error): Promise<Error> {
+    if (error instanceof DatabaseError && !error.isRowRejected) return toUnavailable(error);
+    try {
+      await this.#write({ isProbe: true }, 0);
+      return new RejectedWriteError(error.message);
+    } catch (thrown) {
+      if (thrown instanceof RowError) return thrown.cause;
+      if (thrown instanceof DatabaseError) return thrown;
+      throw thrown;
     }
   }
 
@@ -197,6 +232,7 @@ export class Committer<Write> {
     try {
       result = await this.#lease.write(this.seq, clock, changes);
     } catch (error) {
+      if (isEncodingError(error)) throw new RowError(error);
       if (!(error instanceof DatabaseError)) throw error;
       if (error.isRowRejected) throw new RowError(error);
       if (error.mayHaveCommitted && !changes.isProbe && (await this.#settle())) return undefined;

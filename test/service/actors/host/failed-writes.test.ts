@@ -1,0 +1,95 @@
+import { expect, test } from '@jest/globals';
+import { RpcError } from 'maelstate';
+import { assign, createMachine, fromPromise } from 'xstate';
+import { RejectedWriteError } from '../../../../src/service/actors/host/actor-writer.ts';
+import { pack } from '../../../../src/service/actors/serialization.ts';
+import { ActorHostFixture, createDeferred } from '../../../support/actors/actor-host-fixture.ts';
+
+function createShop() {
+  const charge = createDeferred<void>();
+  const machine = createMachine({
+    id: 'order',
+    initial: 'cart',
+    states: {
+      cart: {
+        on: {
+          pay: 'paying',
+          hold: 'held',
+          explode: {
+            actions: assign(() => {
+              throw new Error('invalid order');
+            }),
+          },
+        },
+      },
+      paying: {
+        invoke: { src: fromPromise(() => charge.promise), onDone: 'paid', onError: 'declined' },
+      },
+      held: { after: { 100: 'released' } },
+      paid: {},
+      declined: {},
+      released: {},
+    },
+  });
+  return { fixture: new ActorHostFixture(machine), charge };
+}
+
+const unrecognized = new TypeError('socket is undefined');
+
+const temporaryErrors = [
+  ['an unrecognized error', unrecognized, 'crash'],
+  ['a timeout', new RpcError('timeout', 'no response'), 'timeout'],
+  ['a lock timeout', new RpcError('temporarily-unavailable', 'locked'), 'temporarily-unavailable'],
+] as const;
+
+test.each([...temporaryErrors, ['a rejected row', new RejectedWriteError('no'), 'abort'] as const])(
+  'after %s, a command gets the matching error code',
+  async (_, error, reason) => {
+    const { fixture } = createShop();
+    await fixture.start('stopped');
+    await fixture.end('stopped');
+    fixture.writeError = error;
+    await expect(fixture.send('new', { type: 'pay' })).rejects.toMatchObject({ reason });
+    await expect(fixture.end('stopped')).rejects.toMatchObject({ reason });
+  },
+);
+
+test.each(temporaryErrors)(
+  'after %s, the results of a promise and a timer are stored later',
+  async (_, error) => {
+    const { fixture, charge } = createShop();
+    await fixture.send('promise', { type: 'pay' });
+    await fixture.send('timer', { type: 'hold' });
+    fixture.writeError = error;
+    charge.resolve();
+    await fixture.pass(200);
+    fixture.writeError = undefined;
+    await fixture.pass(2000);
+    expect(fixture.view('promise')).toMatchObject({ status: 'active', value: 'paid' });
+    expect(fixture.view('timer')).toMatchObject({ status: 'active', value: 'released' });
+  },
+);
+
+test('a delivery is not rejected after an unrecognized error', async () => {
+  const { fixture } = createShop();
+  fixture.writeError = unrecognized;
+  const delivery = fixture.host.serve({
+    type: 'receive',
+    id: '1',
+    key: 'stream.1',
+    stream: 'stream',
+    number: 1,
+    hops: 1,
+    from: { machine: 'shop', id: '1', sessionId: 'x' },
+    packed: pack({ type: 'pay' }),
+  });
+  await expect(delivery).rejects.toMatchObject({ isDefinite: false });
+});
+
+test('a former owner reports no definite error for a key that it cannot check', async () => {
+  const { fixture } = createShop();
+  const send = () => fixture.send('1', { type: 'explode' }, 'key');
+  await expect(send()).rejects.toMatchObject({ reason: 'abort' });
+  fixture.loseOwnership();
+  await expect(send()).rejects.toMatchObject({ isDefinite: false });
+});
