@@ -36,13 +36,13 @@ function createShop() {
 
 const unrecognized = new TypeError('socket is undefined');
 
-const temporaryErrors = [
+const temporaryErrors: [name: string, error: Error, reason: string][] = [
   ['an unrecognized error', unrecognized, 'crash'],
   ['a timeout', new RpcError('timeout', 'no response'), 'timeout'],
   ['a lock timeout', new RpcError('temporarily-unavailable', 'locked'), 'temporarily-unavailable'],
-] as const;
+];
 
-test.each([...temporaryErrors, ['a rejected row', new RejectedWriteError('no'), 'abort'] as const])(
+test.each([...temporaryErrors, ['a rejected row', new RejectedWriteError('no'), 'abort']])(
   'after %s, a command gets the matching error code',
   async (_, error, reason) => {
     const { fixture } = createShop();
