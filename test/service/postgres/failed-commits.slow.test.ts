@@ -72,6 +72,19 @@ describeOnPostgres('when PostgreSQL rejects a commit', () => {
     expect(charges).toHaveLength(2);
   });
 
+  test('a repeated key or a rejected row leaves no gap in the numbers that a receiver stores', async () => {
+    const service = await start(account);
+    await query(`ALTER TABLE @.actors ADD CHECK (id <> 'rejected')`);
+    const transfer = { type: 'transfer', to: 'shop' };
+    for (const key of ['a', 'a', 'b', 'a', 'c']) {
+      expect((await call(service, 'POST', '/account/rejected', transfer)).status).toBe(409);
+      await service.send('ann', transfer, { key });
+    }
+    await eventually(async () => expect((await service.get('shop')).context.balance).toBe(3));
+    const streams = `SELECT data::json->2->'numbers' AS numbers FROM @.entries WHERE key LIKE 'arrived %'`;
+    expect(await query(streams)).toEqual([{ numbers: [[1, 3]] }]);
+  });
+
   test('a locked row delays only its own actor', async () => {
     const orders = await start(createOrders().machine);
     await orders.send('locked', rename('a'));

@@ -1,4 +1,5 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
+import { isRpcError } from '../../../node/api/rpc-error.ts';
 import type { ActorCommand } from '../actor-requests.ts';
 import { assertWithinStateLimit, createNotOwnerError } from '../errors.ts';
 import { DeliverySequencer } from '../messaging/delivery.ts';
@@ -162,11 +163,17 @@ export class SystemCache {
         change.sent = this.#sequencer.createDeliveries(events, sender, now(), command, version?.());
         change.sent.forEach(({ key }, index) => deliveryContexts.set(key, sent[index]?.context));
       }
-      await writer.commitStep({
-        change: Object.assign(change, wasApplied && receipt),
-        unhandled: unhandledRecord,
-        deliveries: wasApplied ? deliveryUpdates : undefined,
-      });
+      try {
+        await writer.commitStep({
+          change: Object.assign(change, wasApplied && receipt),
+          unhandled: unhandledRecord,
+          deliveries: wasApplied ? deliveryUpdates : undefined,
+        });
+      } catch (error) {
+        const mayBeStored = isRpcError(error) && !error.isDefinite;
+        if (change.sent && !mayBeStored) this.#sequencer.release(change.sent);
+        throw error;
+      }
     } else await writer.commitStep({ unhandled: unhandledRecord });
     if (hasFailed) {
       const where = stringifyStateValue(snapshot.value);

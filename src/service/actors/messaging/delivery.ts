@@ -64,8 +64,8 @@ type Cause = { type: string; hops?: number; delivery?: Delivery } | undefined;
  * it can store the numbers as a few ranges.
  */
 export class DeliverySequencer {
-  /** The stream ID and last sequence number, by slot and receiving machine. */
-  readonly #streams = new Map<string, { stream: string; count: number }>();
+  /** The stream ID, last sequence number, and released numbers, by slot and receiving machine. */
+  readonly #streams = new Map<string, { stream: string; count: number; released: number[] }>();
   readonly #definition: Definition | undefined;
 
   /** @param definition the senders' definition, if their machine has shards */
@@ -92,7 +92,9 @@ export class DeliverySequencer {
     }
     const hops = cause?.delivery?.hops ?? cause?.hops ?? 0;
     return sent.map((event) => {
-      const delivery: Delivery = { ...event, ...this.next(event.to), at, hops: hops + 1 };
+      // A dead letter never arrives with this number, so it would leave a gap in a shared stream.
+      const sequencer = hops < MAX_HOPS ? this : new DeliverySequencer();
+      const delivery: Delivery = { ...event, ...sequencer.next(event.to), at, hops: hops + 1 };
       if (this.#definition && event.to.machine === sender.machine)
         delivery.definition = this.#definition;
       if (hops < MAX_HOPS) return delivery;
@@ -105,14 +107,31 @@ export class DeliverySequencer {
    * Allocates the next sequence number. A resent dead letter needs a new number, because the
    * receiver remembers rejecting the old one.
    */
-  next({ machine, id }: Reference): Pick<Delivery, 'key' | 'stream' | 'number'> {
-    const receivers = `${getSlot(id)} ${machine}`;
-    const sequence = this.#streams.get(receivers) ?? { stream: crypto.randomUUID(), count: 0 };
+  next(to: Reference): Pick<Delivery, 'key' | 'stream' | 'number'> {
+    const receivers = getReceiverGroup(to);
+    const sequence = this.#streams.get(receivers) ?? {
+      stream: crypto.randomUUID(),
+      count: 0,
+      released: [],
+    };
     this.#streams.set(receivers, sequence);
-    const number = ++sequence.count;
+    const number = sequence.released.pop() ?? ++sequence.count;
     return { key: `${sequence.stream}.${number}`, stream: sequence.stream, number };
   }
+
+  /**
+   * Reuses the numbers of deliveries that are known not to have been stored. Otherwise, each would
+   * leave a permanent gap in the receiver's ranges. Numbers don't determine the order of delivery.
+   */
+  release(deliveries: readonly Delivery[]): void {
+    for (const { to, stream, number } of deliveries) {
+      const sequence = this.#streams.get(getReceiverGroup(to));
+      if (sequence?.stream === stream) sequence.released.push(number);
+    }
+  }
 }
+
+const getReceiverGroup = ({ machine, id }: Reference) => `${getSlot(id)} ${machine}`;
 
 /** Formats an actor reference for messages, such as `warehouse/42`. */
 export const formatActorReference = ({ machine, id }: Reference): string => `${machine}/${id}`;
