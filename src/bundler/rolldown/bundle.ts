@@ -15,6 +15,7 @@ import { UsageError } from '../../node/wire/usage-error.ts';
 import { packageFolder } from '../../package-folder.ts';
 import { isBuiltin } from 'node:module';
 import { assetModuleTypes, jsxRuntimeFallback } from './components.ts';
+import { PROVIDED_PACKAGES } from '../import-rules.ts';
 import { importMeta } from './import-meta.ts';
 import { partialTsconfig } from './partial-tsconfig.ts';
 import { isMissingTsconfig } from '../typescript/tsconfig.ts';
@@ -48,11 +49,6 @@ const define = {
 /** ID of the virtual module that holds generated entry code. */
 const ENTRY_ID = '\0entry';
 
-/**
- * Packages that a user's module can import without installing them: maelstate and some of its
- * dependencies.
- */
-const PROVIDED_PACKAGES = /^(maelstate|xstate|typebox)(\/|$)/;
 /** The maelstate entry points for writing nodes and workloads. */
 const NODE_API_IMPORT = /^maelstate(?:\/(actor-store|fast|gossip|raft|workload))?$/;
 
@@ -196,10 +192,15 @@ function formatBuildFailure(file: string, problems: string[]): string {
   return `Failed to bundle ${file}:\n${problems.join('\n')}`;
 }
 
+/** Replaces the bundler's advice to change an output format that the user doesn't control. */
+const TOP_LEVEL_AWAIT_ERROR =
+  'Top-level await is not supported in a module that maelstate bundles. Move the await into an actor, such as fromPromise, or use a synchronous API.';
+
 /** Returns a bundler message and its code frame, without ANSI colors or the error code prefix. */
 function formatBundlerLog({ message }: RolldownLog): string {
   return stripVTControlCharacters(message)
     .replace(/^\[\w+\] /, '')
+    .replace(/^.* does not support top-level await.*/, TOP_LEVEL_AWAIT_ERROR)
     .trimEnd();
 }
 

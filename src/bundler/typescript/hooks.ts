@@ -1,8 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { LoadFnOutput, LoadHookContext, ResolveHookContext } from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { ASSET_FILE } from '../import-rules.ts';
 import { getMissingDependencyHint } from '../missing-dependency-hint.ts';
 import { compileTypeScript } from './compile.ts';
+import { ImportResolver } from './import-resolver.ts';
 
 const compiler = await import('rolldown/utils').catch((error: Error) => {
   // Without the compiler, fall back to the built-in type stripping of newer Node.js versions.
@@ -10,26 +12,54 @@ const compiler = await import('rolldown/utils').catch((error: Error) => {
   throw new Error(getMissingDependencyHint(error) ?? error.message, { cause: error });
 });
 
+const resolver =
+  compiler && new ImportResolver((await import('rolldown/experimental')).ResolverFactory);
+
 /**
- * Node.js `resolve` hook. If a relative import names a compiled file that doesn't exist, such as
- * `./node.mjs`, resolves it to the TypeScript source, `./node.mts`.
+ * Node.js `resolve` hook. Accepts the same imports as the bundler. `nextResolve` returns a promise in
+ * Node.js versions that have no synchronous hooks.
  */
 export function resolve<R>(
   specifier: string,
   context: ResolveHookContext,
   nextResolve: (specifier: string, context: ResolveHookContext) => R,
 ): R {
+  const { parentURL } = context;
+  if (!parentURL?.startsWith('file:')) return nextResolve(specifier, context);
+  if (!resolver) return nextResolve(toSourceSpecifier(specifier, parentURL), context);
+  const importer = fileURLToPath(parentURL);
+  const conditions = [...context.conditions];
+  const resolveFile = (path: string) =>
+    nextResolve(conditions.includes('require') ? path : pathToFileURL(path).href, context);
+  const resolveFallback = (error: unknown) => {
+    const path = resolver.findFallback(specifier, importer, conditions);
+    if (path === undefined) throw error;
+    return resolveFile(path);
+  };
+  const projectFile = resolver.findProjectFile(specifier, importer);
+  if (projectFile !== undefined) return resolveFile(projectFile);
+  try {
+    const result = nextResolve(specifier, context);
+    return result instanceof Promise ? (result.catch(resolveFallback) as R) : result;
+  } catch (error) {
+    return resolveFallback(error);
+  }
+}
+
+/** Maps a compiled file that doesn't exist, such as `./node.mjs`, to its source, `./node.mts`. */
+function toSourceSpecifier(specifier: string, parentURL: string): string {
   const source = specifier.replace(/\.([mc]?)js$/, '.$1ts');
   const isSource =
     /^\.\.?\//.test(specifier) &&
-    !existsSync(new URL(specifier, context.parentURL)) &&
-    existsSync(new URL(source, context.parentURL));
-  return nextResolve(isSource ? source : specifier, context);
+    !existsSync(new URL(specifier, parentURL)) &&
+    existsSync(new URL(source, parentURL));
+  return isSource ? source : specifier;
 }
 
 /**
  * Node.js `load` hook. Compiles TypeScript to JavaScript, including enums and type imports that
- * type stripping cannot handle.
+ * type stripping cannot handle. Like the bundler, it also accepts JSX, assets, and JSON without an
+ * import attribute.
  *
  * @throws SyntaxError with the source location if the file cannot be parsed
  */
@@ -38,8 +68,14 @@ export function load(
   context: LoadHookContext,
   nextLoad: (url: string, context: LoadHookContext) => LoadFnOutput,
 ): LoadFnOutput {
-  if (!compiler || !/^file:[^?#]*\.[mc]?ts([?#]|$)/.test(url)) return nextLoad(url, context);
+  if (!compiler || !url.startsWith('file:')) return nextLoad(url, context);
   const file = fileURLToPath(url);
+  // `require()` loads JSON itself, and uses the handlers in `require.extensions` for assets.
+  const isImport = ![...(context.conditions ?? [])].includes('require');
+  if (isImport && ASSET_FILE.test(file)) return toDataModule('{}');
+  if (isImport && file.endsWith('.json') && !context.importAttributes?.type)
+    return toDataModule(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
+  if (!/\.([mc]?ts|[jt]sx)$/.test(file)) return nextLoad(url, context);
   const { code, map } = compileTypeScript(compiler, file, readFileSync(file, 'utf8'));
   // If Node.js supports TypeScript and package.json sets `type`, the format is `module-typescript`
   // or `commonjs-typescript`. `npm init` sets the latter, but `import` still needs an ES module.
@@ -53,4 +89,16 @@ export function load(
     source: `${code}\n//# sourceMappingURL=data:application/json;base64,${encoded}\n`,
     shortCircuit: true,
   };
+}
+
+/** Returns a module that exports a JSON value, and each property of an object by its name. */
+function toDataModule(json: string): LoadFnOutput {
+  const value: unknown = JSON.parse(json);
+  const names = value?.constructor === Object ? Object.keys(value) : [];
+  const namedExports = names
+    .filter((name) => name !== 'default')
+    .map((name) => JSON.stringify(name))
+    .map((name, index) => `const _${index} = value[${name}]; export { _${index} as ${name} };`);
+  const source = `const value = JSON.parse(${JSON.stringify(json)}); export default value;`;
+  return { format: 'module', source: [source, ...namedExports].join('\n'), shortCircuit: true };
 }

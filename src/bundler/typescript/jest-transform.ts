@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { ASSET_FILE } from '../import-rules.ts';
 import { getMissingDependencyHint } from '../missing-dependency-hint.ts';
 import { compileTypeScript } from './compile.ts';
 
@@ -6,7 +7,8 @@ const compiler = await import('rolldown/utils').catch((error: Error) => {
   throw new Error(getMissingDependencyHint(error) ?? error.message, { cause: error });
 });
 
-const compile = (source: string, file: string) => compileTypeScript(compiler, file, source);
+const compile = (source: string, file: string) =>
+  ASSET_FILE.test(file) ? { code: '' } : compileTypeScript(compiler, file, source);
 
 /** The Jest transformer of the preset. */
 export default {

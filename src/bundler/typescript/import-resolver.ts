@@ -1,0 +1,68 @@
+import { isBuiltin } from 'node:module';
+import { dirname } from 'node:path';
+import type { ResolveOptions, ResolverFactory } from 'rolldown/experimental';
+import { packageFolder } from '../../package-folder.ts';
+import { FALLBACK_JSX_RUNTIME, JSX_RUNTIME_IMPORT, PROVIDED_PACKAGES } from '../import-rules.ts';
+import { mapImportPath, readCompilerOptions } from './tsconfig.ts';
+
+/** Rolldown's defaults for Node.js, which the commands use to bundle a module. */
+const BUNDLER_OPTIONS: ResolveOptions = {
+  extensions: ['.tsx', '.ts', '.jsx', '.js', '.json'],
+  extensionAlias: {
+    '.js': ['.js', '.ts', '.tsx'],
+    '.jsx': ['.jsx', '.ts', '.tsx'],
+    '.mjs': ['.mjs', '.mts'],
+    '.cjs': ['.cjs', '.cts'],
+  },
+  mainFields: ['main', 'module'],
+  symlinks: false, // Node.js and Jest resolve links according to their own settings.
+};
+
+/**
+ * Resolves imports as the bundler does, for Node.js and Jest. Those hosts try `findProjectFile`, then
+ * their own resolution, which applies their export conditions to packages, and then `findFallback`.
+ */
+export class ImportResolver {
+  readonly #Resolver: typeof ResolverFactory;
+
+  /** @param Resolver Rolldown's resolver. It is a parameter because Rolldown is optional. */
+  constructor(Resolver: typeof ResolverFactory) {
+    this.#Resolver = Resolver;
+  }
+
+  /** Resolves a project's relative imports, and those that `tsconfig.json` maps to files. */
+  findProjectFile(specifier: string, importer: string): string | undefined {
+    const isUrl = /^[a-z]+:|\?|%|.#/.test(specifier);
+    if (isUrl || isBuiltin(specifier) || !isProjectModule(importer)) return undefined;
+    const options = { ...BUNDLER_OPTIONS, modules: [], exportsFields: [], importsFields: [] };
+    // Each resolver caches the file system, so a new one is needed to see changes in watch mode.
+    const resolver = new this.#Resolver({ ...options, tsconfig: 'auto' });
+    const { path, error = '' } = resolver.resolveFileSync(importer, specifier);
+    if (!error.includes('Tsconfig not found')) return path;
+    const withoutTsconfig = new this.#Resolver(options);
+    const candidates = /^[./]/.test(specifier)
+      ? [specifier]
+      : mapImportPath(specifier, readCompilerOptions(importer));
+    return candidates.map((id) => withoutTsconfig.sync(dirname(importer), id).path).find(Boolean);
+  }
+
+  /** Resolves an import that the host rejects, such as a package's file without its extension. */
+  findFallback(
+    specifier: string,
+    importer: string,
+    conditions: readonly string[],
+  ): string | undefined {
+    const resolver = new this.#Resolver({ ...BUNDLER_OPTIONS, conditionNames: [...conditions] });
+    const { path } = resolver.sync(dirname(importer), specifier);
+    if (path !== undefined) return path;
+    if (PROVIDED_PACKAGES.test(specifier)) return resolver.sync(packageFolder, specifier).path;
+    return JSX_RUNTIME_IMPORT.test(specifier) ? FALLBACK_JSX_RUNTIME : undefined;
+  }
+}
+
+/**
+ * Excludes installed packages. It also excludes `tsconfig.json`, whose `extends` is resolved with
+ * `require.resolve`, which can call the hook that is reading it.
+ */
+const isProjectModule = (file: string) =>
+  /\.[mc]?[jt]sx?$/.test(file) && !/[\\/]node_modules[\\/]/.test(file);
