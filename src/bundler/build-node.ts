@@ -1,8 +1,7 @@
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { getOptionDefaults, type NodeDefinition } from '../node/api/define-node.ts';
-import { bundleNode } from './rolldown/bundle-node.ts';
-import { loadBuiltNode } from './load-node.ts';
+import { bundleAndLoadNode } from './load-node.ts';
 import { classifyNodeFile } from './node-file.ts';
 import { UsageError } from '../node/wire/usage-error.ts';
 
@@ -20,17 +19,16 @@ export async function buildNode(file: string, out: string): Promise<NodeDefiniti
   }
   if (existsSync(out) && classifyNodeFile(out) !== 'built') {
     throw new UsageError(
-      `Refusing to overwrite ${out}, which was not built by maelstate. Choose another output file with -o.`,
+      `Cannot overwrite ${out}, which was not built by maelstate. Choose another output file with -o.`,
     );
   }
-  const { code } = await bundleNode(resolve(file), 'run');
+  const { bundle, definition } = await bundleAndLoadNode(file, 'run');
+  // Throws if the node cannot be created with its default options.
+  definition.create(getOptionDefaults(definition.options));
   mkdirSync(dirname(out), { recursive: true });
   const tempFile = resolve(`${out}.${process.pid}`);
   try {
-    writeFileSync(tempFile, code, { mode: 0o755 });
-    const definition = loadBuiltNode(tempFile, file);
-    // Throws if the node cannot be created with its default options.
-    definition.create(getOptionDefaults(definition.options));
+    writeFileSync(tempFile, bundle.code, { mode: 0o755 });
     renameSync(tempFile, out);
     return definition;
   } finally {

@@ -1,3 +1,4 @@
+import { Console } from 'node:console';
 import { INTERNAL_ERROR_EXIT_CODE, reportCommandError, runCommand } from './program.ts';
 import { redirectNodeConsole } from '../harness/cluster/sandbox/node-console.ts';
 import { commandName } from './terminal/command-name.ts';
@@ -7,8 +8,11 @@ process.stderr.on('error', () => {}); // There is nowhere to report a stderr fai
 process.once('uncaughtException', (error) => {
   process.exit(reportCommandError(error));
 });
+const words = process.argv.slice(2);
+// Output from the user's modules must not mix with a command's result, such as JSON or a diagram.
+if (words[0] !== 'run') Object.assign(console, new Console(process.stderr));
 redirectNodeConsole();
-process.exitCode = await runCommand(process.argv.slice(2));
+process.exitCode = await runCommand(words);
 
 /**
  * Ignores a closed pipe, as from `head`. Any other stdout error, such as a full disk, makes the

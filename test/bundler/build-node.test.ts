@@ -62,7 +62,7 @@ describe('maelstate build', () => {
     expectRejected(
       echo,
       'precious',
-      /Refusing to overwrite \S*precious, which was not built by maelstate/,
+      /Cannot overwrite \S*precious, which was not built by maelstate/,
     );
     expect(readFileSync(join(directory, 'precious'), 'utf8')).toBe('do not lose me');
     writeFileSync(join(directory, 'five.ts'), 'export default 5;');

@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync, realpathSync } from 'node:fs';
 import { delimiter, extname, resolve } from 'node:path';
-import { ensureNodeBuilt, loadBuiltNode } from '../load-node.ts';
+import { loadNodeWithFile } from '../load-node.ts';
 import { classifyNodeFile, readHead } from '../node-file.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { splitWords } from './shell-words.ts';
@@ -63,8 +63,8 @@ export async function resolveLaunchCommand(bin: string, args: string[]): Promise
     if (!interpreter || isDirectlyExecutable) return { bin: file, args };
     return { bin: requireProgram(interpreter), args: [file, ...args] };
   }
-  const built = await ensureNodeBuilt(bin);
-  const { name } = loadBuiltNode(built, bin);
+  const { built, definition } = await loadNodeWithFile(bin);
+  const { name } = definition;
   if (kind === 'built') return { bin, args, name, built };
   return { bin: process.execPath, args: ['--enable-source-maps', built, ...args], name, built };
 }

@@ -1,4 +1,4 @@
-import { ensureNodeBuilt, loadBuiltNode } from '../../bundler/load-node.ts';
+import { loadNodeWithFile } from '../../bundler/load-node.ts';
 import { createLog } from '../../node/runtime/log.ts';
 import { parseNodeArguments } from '../../node/runtime/options/command-line.ts';
 import { MIN_NEMESIS_INTERVALS } from '../../harness/faults/generate-schedule.ts';
@@ -66,8 +66,8 @@ export async function runExploreCommand(
   const requested = completeOptions(supplied);
   rejectIneffectiveOptions(supplied, requested, true);
   const { bin } = flags;
-  const builtNode = await ensureNodeBuilt(bin);
-  const program = parseNodeArguments(loadBuiltNode(builtNode, bin), args);
+  const { built: builtNode, definition } = await loadNodeWithFile(bin);
+  const program = parseNodeArguments(definition, args);
   const options = withDisk(
     { ...requested, nemesisInterval: chooseNemesisInterval(supplied, requested) },
     program,

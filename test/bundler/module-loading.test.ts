@@ -1,0 +1,129 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, describe, expect, test } from '@jest/globals';
+import { ServiceProcess } from '../support/nats/service-process.ts';
+import { createLab } from '../support/processes/lab-process.ts';
+
+const { folder: directory, run } = createLab();
+const lab = (command: string) => run(command.split(' '));
+const write = (name: string, text: string) => writeFileSync(join(directory, name), text);
+const machines = join(import.meta.dirname, '../../machines');
+const echo = readFileSync(join(machines, 'echo/echo.ts'), 'utf8');
+
+const services: ServiceProcess[] = [];
+afterEach(() => Promise.all(services.splice(0).map((service) => service.end())));
+
+/** Runs a file as a service, and returns a function that posts to it. */
+async function startService(file: string) {
+  const args = ['--port', '0', '--data-dir', join(directory, `${file}-data`)];
+  const service = new ServiceProcess(join(directory, file), args);
+  services.push(service);
+  const address = await service.address();
+  return async (path: string, body: string) => {
+    const response = await fetch(new URL(path, address), { method: 'POST', body });
+    return { status: response.status, body: await response.json() };
+  };
+}
+
+async function expectBuild(source: string, out: string): Promise<void> {
+  expect(await lab(`build ${source} -o ${out}`)).toMatchObject({ status: 0 });
+}
+
+describe('a module that logs while it loads', () => {
+  write('banner.ts', "import { info } from 'node:console'; console.log('banner'); info('banner');");
+  write('logs.ts', `import './banner.ts';\n${echo}`);
+
+  test('writes only protocol messages to stdout as a built node', async () => {
+    await expectBuild('logs.ts', 'logs');
+    const body = { type: 'init', msg_id: 1, node_id: 'n0', node_ids: ['n0'] };
+    const input = `${JSON.stringify({ src: 'c1', dest: 'n0', body })}\n`;
+    const { stdout, stderr } = spawnSync(join(directory, 'logs'), { input, encoding: 'utf8' });
+    expect(JSON.parse(stdout).body.type).toBe('init_ok');
+    expect(stderr).toBe('banner\nbanner\n');
+  });
+
+  test('does not corrupt the output of a command', async () => {
+    const { stdout, stderr } = await lab('diagram logs.ts --format json');
+    expect([JSON.parse(stdout).id, stderr]).toEqual(['echo', 'banner\nbanner\n']);
+  });
+});
+
+test.each(['build', 'run', 'diagram'])(
+  '%s names the file that has a top-level await',
+  async (command) => {
+    write('settings.ts', 'export const settings = await Promise.resolve({});');
+    write('awaits.ts', `import './settings.ts';\n${echo}`);
+    expect(await lab(`${command} awaits.ts`)).toMatchObject({
+      status: 254,
+      stderr: expect.stringMatching(/Top-level await is not supported.*\n.*settings\.ts:1:/),
+    });
+  },
+);
+
+test.each(['build', 'run'])(
+  '%s reports a node that replies but has no protocol',
+  async (command) => {
+    write('mute.ts', echo.replace(/schemas: \w+,?/, ''));
+    expect(await lab(`${command} mute.ts`)).toMatchObject({
+      status: 254,
+      stderr: expect.stringContaining('has no protocol'),
+    });
+  },
+);
+
+describe.each(['source', 'built'])('maelstate run with a %s file', (kind) => {
+  async function start(name: string, source: string) {
+    write(`${name}.ts`, source);
+    if (kind === 'built') await expectBuild(`${name}.ts`, name);
+    return startService(kind === 'built' ? name : `${name}.ts`);
+  }
+
+  test('hosts a plain machine that imports maelstate, and recognizes client errors after a restart', async () => {
+    const source = `import { isRpcError } from 'maelstate';
+      import { connect } from 'maelstate/client';
+      import { assign, createMachine, fromPromise } from 'xstate';
+      import linKv from ${JSON.stringify(join(machines, 'lin-kv/lin-kv.ts'))};
+      const read = fromPromise(async ({ input }) => {
+        const client = await connect(linKv, { address: input, totalTimeoutMs: 30_000 });
+        return client.read({ key: 'missing' });
+      });
+      export default createMachine({
+        id: 'reader',
+        initial: 'idle',
+        on: { check: { actions: assign({ isKnown: ({ context }) => isRpcError(context.error, 'key-does-not-exist') }) } },
+        states: {
+          idle: { on: { read: 'reading' } },
+          reading: {
+            invoke: {
+              src: read,
+              input: ({ event }) => event.address,
+              onError: { target: 'failed', actions: assign({ error: ({ event }) => event.error }) },
+            },
+          },
+          failed: {},
+        },
+      });`;
+    const store = new ServiceProcess(join(machines, 'lin-kv/lin-kv.ts'), ['--port', '0']);
+    services.push(store);
+    const post = await start('reader', source);
+    await post('/reader/a', JSON.stringify({ type: 'read', address: await store.address() }));
+    let actor;
+    do actor = (await post('/reader/a', '{"type":"check"}')).body;
+    while (actor.value === 'reading');
+    expect(actor).toMatchObject({ value: 'failed', context: { isKnown: true } });
+
+    await services.pop()?.end('SIGTERM');
+    const { body } = await (await start('reader', source))('/reader/a', '{"type":"check"}');
+    expect(body.context.isKnown).toBe(true);
+  }, 120_000);
+
+  test('rejects a number that JavaScript would round', async () => {
+    const source = `export { default } from ${JSON.stringify(join(machines, 'lin-kv/lin-kv.ts'))};`;
+    const post = await start('store', source);
+    expect(await post('/write', '{"key":"a","value":12345678901234567891}')).toMatchObject({
+      status: 400,
+      body: { text: expect.stringContaining('which JavaScript rounds') },
+    });
+  }, 120_000);
+});
