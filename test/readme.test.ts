@@ -28,11 +28,10 @@ describe('README.md', () => {
     ]);
   });
 
-  it('shows the complete node that npm start tests, except for its view export', () => {
+  it('shows the complete node that npm start tests', () => {
     const file = / --bin (\S+\.ts) /.exec(scripts.start)?.[1] as string;
-    const [node, rest] = readPage(file).split(/\n\n\/\*\*.*\*\/\n(?=export const view)/);
-    expect(parseCodeBlocks(readPage('README.md')).map(({ text }) => text)).toContain(node);
-    expect(rest?.split('\n')).toHaveLength(2);
+    const blocks = parseCodeBlocks(readPage('README.md')).map(({ text }) => text);
+    expect(blocks).toContain(readPage(file).trimEnd());
   });
 });
 
