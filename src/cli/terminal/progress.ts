@@ -10,7 +10,10 @@ export interface ProgressDisplay {
   stop(): void;
 }
 
-/** Shows the progress of a test on stderr: as a bar on a terminal, elsewhere as a line every other second. */
+/**
+ * Shows the progress of a test on stderr. A terminal gets a progress bar. A file or pipe gets a line
+ * every two seconds during the load, and at most one line for each other phase.
+ */
 export function showProgress(
   getProgress: () => TestProgress,
   { timeLimit }: Pick<TestOptions, 'timeLimit'>,
@@ -39,11 +42,14 @@ function showBar(getProgress: () => TestProgress, timeLimit: number) {
 }
 
 function showLines(getProgress: () => TestProgress, timeLimit: number) {
-  let last = '';
+  let lastKey = '';
   const print = () => {
-    const text = formatProgress(getProgress(), timeLimit);
-    if (text !== last) process.stderr.write(`${text}\n`);
-    last = text;
+    const progress = getProgress();
+    const text = formatProgress(progress, timeLimit);
+    // Before and after the load, only the message count changes, so one line per phase is enough.
+    const key = phases[progress.phase] ?? text;
+    if (key !== lastKey) process.stderr.write(`${text}\n`);
+    lastKey = key;
   };
   const timer = setInterval(print, LINE_EVERY_MS);
   return { stop: () => clearInterval(timer) };

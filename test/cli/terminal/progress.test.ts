@@ -1,0 +1,30 @@
+import { afterEach, expect, it, jest } from '@jest/globals';
+import { showProgress } from '../../../src/cli/terminal/progress.ts';
+
+const { isTTY } = process.stderr;
+
+afterEach(() => {
+  process.stderr.isTTY = isTTY;
+  jest.restoreAllMocks();
+  jest.useRealTimers();
+});
+
+it('without a terminal, prints each update during the load and one line per other phase', () => {
+  jest.useFakeTimers();
+  process.stderr.isTTY = false;
+  const write = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const progress = { phase: '', loadSeconds: 0, operations: 0, pace: 0, serverMessages: 0 };
+  const display = showProgress(() => progress, { timeLimit: 4 });
+  for (const phase of ['loading', 'loading', 'quiet', 'quiet', 'quiet', 'finishing']) {
+    progress.phase = phase;
+    progress.serverMessages += 100;
+    jest.advanceTimersByTime(2000);
+  }
+  display.stop();
+  expect(write.mock.calls.map(([line]) => line)).toEqual([
+    expect.stringContaining(' 100 messages'),
+    expect.stringContaining(' 200 messages'),
+    expect.stringMatching(/recovery period.* 300 messages/),
+    expect.stringMatching(/final reads.* 600 messages/),
+  ]);
+});
