@@ -77,8 +77,14 @@ export function describeOutcome(
 ): string {
   const { isStrict, more = [], screen = plainScreen } = view;
   const verdict = getRunVerdict(outcome.results, isStrict);
-  const rows = formatSummaryRows([...buildOutcomeRows(outcome, options, view), ...more], screen);
   const { text } = summarizeResults(outcome.results, isStrict);
+  // The summary line already ends with the first cause of its finding.
+  const omitCause = ([name, details, kind]: Row): Row => {
+    const lines = details.split('\n').filter((line) => !text.endsWith(`. ${line}`));
+    return [name, lines.join('\n'), kind];
+  };
+  const outcomeRows = buildOutcomeRows(outcome, options, view).map(omitCause);
+  const rows = formatSummaryRows([...outcomeRows, ...more], screen);
   return `${formatVerdictHeadline(verdict['valid?'], describeTestOptions(options), screen)}\n${text}\n\n${rows}`;
 }
 

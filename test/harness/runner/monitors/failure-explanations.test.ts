@@ -92,6 +92,12 @@ describe.each(['broadcast', 'g-set'] as const)('the output of a %s test', (workl
       expect(await getCachedOutput(workload, similarCase)).not.toContain(expectedText);
     },
   );
+
+  it('states the cause of a lost value once, in the summary line', async () => {
+    const lines = (await getCachedOutput(workload, [{}, kills(['n1', 2])])).split('\n');
+    const [, cause = ''] = /\. (Value \d+ never reached .*)/.exec(lines[1] as string) ?? [];
+    expect(lines.filter((line) => line.includes(cause))).toEqual([lines[1]]);
+  });
 });
 
 /**
