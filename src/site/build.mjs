@@ -15,8 +15,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 
-await import('../../dist/typescript.js'); // Registers the TypeScript loader for the next imports.
-const { runPlayCommand } = await import('../cli/commands/play.ts');
+await import('../../dist/typescript.js'); // Registers the TypeScript loader for the next import.
 const { Repository } = await import('./repository.ts');
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -32,6 +31,11 @@ async function run(command, args, options = {}) {
   const child = spawn(command, args, { cwd: root, stdio: 'inherit', ...options });
   const [status] = await once(child, 'close');
   if (status !== 0) process.exit(status ?? 1);
+}
+
+/** Runs the CLI and captures its output. Rejects if the exit code isn't 0. */
+function runMaelstate(cwd, args) {
+  return promisify(execFile)('bin/maelstate', args, { cwd });
 }
 
 /** Installs the site's build tools separately from the project's dependencies. */
@@ -51,14 +55,10 @@ async function install() {
 async function buildPlayers() {
   const { embeddedNodes } = new Repository(root);
   mkdirSync(playerDirectory, { recursive: true });
-  process.setMaxListeners(embeddedNodes.size + 10); // Each build adds an exit listener for cleanup.
   for (const [node, workload] of embeddedNodes) {
     const bin = `machines/${node}/${node}.ts`;
-    await runPlayCommand(undefined, {
-      workload,
-      bin,
-      output: join(playerDirectory, `${node}.html`),
-    });
+    const page = join(playerDirectory, `${node}.html`);
+    await runMaelstate(root, ['play', '-w', workload, '--bin', bin, '-o', page]);
   }
 }
 
@@ -70,7 +70,7 @@ async function buildExampleReport() {
   mkdirSync(runDirectory, { recursive: true });
   // Link these directories so that the report's commands also work from the root of a clone.
   for (const name of ['bin', 'machines']) symlinkSync(join(root, name), join(runDirectory, name));
-  const maelstate = (...args) => promisify(execFile)('bin/maelstate', args, { cwd: runDirectory });
+  const maelstate = (...args) => runMaelstate(runDirectory, args);
   const node = 'machines/simple-gossip/simple-gossip.ts';
   const testOptions = '--simulate --time-limit 20 --rate 100 --nemesis kill --seed 5';
   const { code } = await maelstate(
@@ -129,3 +129,5 @@ mkdirSync(join(root, 'dist/site/reports'), { recursive: true });
 publishExampleReport();
 if (values.open)
   await run('node', [vitepress, 'preview', buildDirectory, '--host', '127.0.0.1'], { env });
+else
+  process.stdout.write('Built the site in dist/site. To browse it, run: npm run site -- --open\n');

@@ -54,11 +54,12 @@ describeWithBrowser('documentation site', () => {
   let server: Server;
   let bytesByPath: Map<string, number>;
   let address: string;
+  let buildOutput: string;
   const getTotalBytes = () => [...bytesByPath.values()].reduce((sum, length) => sum + length, 0);
 
   beforeAll(async () => {
     // The build fails if a page has a broken link.
-    execFileSync('npm', ['run', 'site'], { cwd: root, stdio: 'pipe' });
+    buildOutput = String(execFileSync('npm', ['run', 'site'], { cwd: root, stdio: 'pipe' }));
     ({ server, bytesByPath } = serveSite());
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -68,6 +69,18 @@ describeWithBrowser('documentation site', () => {
   afterAll(async () => {
     await browser?.close();
     server?.close();
+  });
+
+  it('the build prints the location of the site, and no paths of intermediate files', () => {
+    expect(buildOutput).toContain('Built the site in dist/site');
+    expect(buildOutput).not.toContain('.cache/site/play');
+  });
+
+  it('the home page shows the install command', async () => {
+    const page = await browser.newPage();
+    await page.goto(`${address}/`);
+    expect(await page.locator('.install pre').textContent()).toContain('npm ci && npm start');
+    await page.close();
   });
 
   it('the home page lets visitors partition the leader and transfers less than 270 KB', async () => {
