@@ -48,7 +48,7 @@ export class Session {
     if (CLIENT.test(command)) await this.#startServiceFor(command);
     const { process, result } = this.#spawn(this.#rewrite(command));
     await once(process, 'close');
-    if (command.includes('kill -9 PID')) await this.#startService(this.#service?.command ?? '');
+    if (command.includes(' kill -9 ')) await this.#startService(this.#service?.command ?? '');
     const isOpenStream = command.includes('curl -N') && process.exitCode === CURL_TIMEOUT;
     return { ...result, status: isOpenStream ? 0 : process.exitCode };
   }
@@ -75,8 +75,7 @@ export class Session {
       .replace('curl -N', 'curl -N --max-time 1')
       .replace(/--inspect\b(?!=)/, `--inspect=ws://${address}`)
       .replaceAll(/(localhost|127\.0\.0\.1):428\d/g, address)
-      .replace('nats://HOST:4222', this.#natsUrl)
-      .replace(/\bPID\b/, String(this.#service?.process.pid));
+      .replace('nats://HOST:4222', this.#natsUrl);
   }
 
   /** Starts the lock service or the order service, unless a suitable service is running. */
