@@ -11,6 +11,7 @@ import type { SharedLimits } from './host/host-environment.ts';
 import type { Definitions } from './messaging/definition.ts';
 import type { DeliveryUpdates, PersistedChange } from './stored-state.ts';
 import { OwnerSession, type ServiceSettings } from './owner-session.ts';
+import type { ChangeFeed } from './queries/change-feed.ts';
 import { buildSampleRequests, describeMachine } from './queries/describe-machine.ts';
 import { getErrorMessage } from './system/side-effects.ts';
 import { logHeapScans } from './values/error-classes.ts';
@@ -97,6 +98,11 @@ export class ActorRequestHandler {
   /** Present while this node is the owner. */
   get session(): OwnerSession | undefined {
     return this.#session;
+  }
+
+  /** Present while this node has a store. */
+  get changeFeed(): ChangeFeed | undefined {
+    return this.#reader?.changeFeed;
   }
 
   /** Sets the store that serves reads. Without one, reads are forwarded to the owner. */

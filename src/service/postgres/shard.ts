@@ -2,7 +2,9 @@ import type { Metric } from '../../node/api/metric.ts';
 import type { Body } from '../../node/wire/message.ts';
 import type { ActorRequestHandler, ShardContext } from '../actors/actor-request-handler.ts';
 import { createNotOwnerError } from '../actors/errors.ts';
+import type { ChangeFeed } from '../actors/queries/change-feed.ts';
 import { DatabaseError } from './connection/database-error.ts';
+import { saveWatchedChanges, takeWatchedChanges } from './feed-handover.ts';
 import { Owner, type OwnerOptions } from './owner/owner.ts';
 import { errorBody, PEER, type Peers } from './peers.ts';
 import { checkShardCount } from './shards/layout.ts';
@@ -145,11 +147,18 @@ export class Shard {
     this.#stopOwner = () => owner.stop();
     try {
       checkShardCount(machine, takeover.header);
+      const inherited = await takeWatchedChanges(tables).catch(() => undefined);
+      let feed: ChangeFeed | undefined;
       await owner.run(() => {
+        feed = this.#handler.changeFeed;
+        if (inherited) feed?.importWatched(inherited);
         this.owner = owner;
         log(`${processId} now owns ${subject}`);
         onReady();
       });
+      this.owner = undefined;
+      const watched = feed ? feed.exportWatched() : inherited;
+      if (watched) await saveWatchedChanges(tables, watched).catch(() => {});
     } catch (error) {
       if (!this.owner) throw error;
       log(`${processId} no longer owns ${subject}. ${(error as Error).message}`, 'warning');

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { AnyStateMachine } from 'xstate';
 import type { Json } from '../../../node/wire/json-value.ts';
 import type { PersistedChange } from '../stored-state.ts';
@@ -7,16 +8,51 @@ import { toStoredActorView } from './actor-view.ts';
 import { LONG_POLL_MS, type LatestChanges, type WatchResponse } from './follow-actor.ts';
 
 /**
- * Limits on the number of buffered changes and their total length in characters, across all actors.
+ * Limits on the number of changes in a buffer and their total length in characters, across all actors.
  */
 const MAX_CHANGES = 1000;
 const MAX_LENGTH = 4_000_000;
+
+/** An actor counts as watched for this long after a `watch` request, up to a number of actors. */
+const WATCHED_MS = 10_000;
+const MAX_WATCHED = 20_000;
+
+/** Limits the memory for an ID, which a client chooses. */
+const toWatchKey = (id: string) => (id.length > 64 ? hash('sha256', id) : id);
 
 interface BufferedChange extends Pick<PersistedChange, 'id' | 'emitted'> {
   actor: PersistedActor;
   /** The size of the change in characters. */
   length: number;
   isDeleted?: boolean;
+}
+
+/** What a feed passes to the feed of the next owner. It is sent between processes as JSON. */
+export interface WatchedChanges {
+  /** The watched actors, as results of `toWatchKey`. */
+  keys: string[];
+  changes: BufferedChange[];
+}
+
+/** The latest changes within the limits, oldest first. */
+class ChangeBuffer {
+  changes: BufferedChange[] = [];
+  #length = 0;
+
+  add(change: BufferedChange, onEvict?: (change: BufferedChange) => void): void {
+    this.changes.push(change);
+    this.#length += change.length;
+    while (this.changes.length > MAX_CHANGES || this.#length > MAX_LENGTH) {
+      const oldest = this.changes.shift() as BufferedChange;
+      this.#length -= oldest.length;
+      onEvict?.(oldest);
+    }
+  }
+
+  eraseDeleted(): void {
+    this.changes = this.changes.filter(({ isDeleted }) => !isDeleted);
+    this.#length = this.changes.reduce((sum, { length }) => sum + length, 0);
+  }
 }
 
 /**
@@ -27,8 +63,11 @@ interface BufferedChange extends Pick<PersistedChange, 'id' | 'emitted'> {
 export class ChangeFeed {
   readonly #machine: AnyStateMachine;
   readonly #getActor: (id: string) => PersistedActor | undefined;
-  #recent: BufferedChange[] = [];
-  #length = 0;
+  readonly #recent = new ChangeBuffer();
+  /** The older changes of watched actors, which the changes of other actors must not evict. */
+  readonly #retained = new ChangeBuffer();
+  /** The time of the latest `watch` request, by `toWatchKey`, oldest first. */
+  readonly #watchedAt = new Map<string, number>();
   /** Callbacks of waiting requests, by the actor's id. */
   readonly #waiting = new Map<string, Set<() => void>>();
   #hasStopped = false;
@@ -43,19 +82,51 @@ export class ChangeFeed {
   add(id: string, actor?: PersistedActor, emitted?: Json): void {
     if (actor) {
       const length = id.length + actor.text.length + (JSON.stringify(emitted)?.length ?? 0);
-      this.#recent.push({ id, actor, emitted, length });
-      this.#length += length;
-    } else for (const change of this.#recent) change.isDeleted ||= change.id === id;
-    while (this.#recent.length > MAX_CHANGES || this.#length > MAX_LENGTH) {
-      this.#length -= this.#recent.shift()?.length ?? 0;
-    }
+      this.#recent.add({ id, actor, emitted, length }, this.#retainIfWatched);
+    } else for (const change of this.#filter((other) => other.id === id)) change.isDeleted = true;
     for (const notify of this.#waiting.get(id) ?? []) notify();
   }
 
   /** Discards the changes of deleted actors. */
   eraseDeleted(): void {
-    this.#recent = this.#recent.filter(({ isDeleted }) => !isDeleted);
-    this.#length = this.#recent.reduce((sum, { length }) => sum + length, 0);
+    this.#recent.eraseDeleted();
+    this.#retained.eraseDeleted();
+  }
+
+  /** Returns what the next owner needs to continue the current watches, if there are any. */
+  exportWatched(): WatchedChanges | undefined {
+    const keys = [...this.#watchedAt.keys()].filter((key) => this.#isWatched(key));
+    if (keys.length === 0) return undefined;
+    return { keys, changes: this.#filter(({ id }) => this.#isWatched(toWatchKey(id))) };
+  }
+
+  /** Continues the watches of the previous owner. */
+  importWatched({ keys, changes }: WatchedChanges): void {
+    for (const key of keys) this.#markAsWatched(key);
+    for (const change of changes) this.#retained.add(change);
+  }
+
+  #filter(predicate: (change: BufferedChange) => boolean): BufferedChange[] {
+    return [...this.#retained.changes.filter(predicate), ...this.#recent.changes.filter(predicate)];
+  }
+
+  readonly #retainIfWatched = (change: BufferedChange) => {
+    if (this.#watchedAt.size > 0 && this.#isWatched(toWatchKey(change.id)))
+      this.#retained.add(change);
+  };
+
+  #isWatched(key: string): boolean {
+    return Date.now() - (this.#watchedAt.get(key) ?? -Infinity) < WATCHED_MS;
+  }
+
+  #markAsWatched(key: string): void {
+    const watchedAt = this.#watchedAt;
+    watchedAt.delete(key);
+    watchedAt.set(key, Date.now());
+    for (const oldest of watchedAt.keys()) {
+      if (watchedAt.size <= MAX_WATCHED && this.#isWatched(oldest)) return;
+      watchedAt.delete(oldest);
+    }
   }
 
   /**
@@ -102,7 +173,7 @@ export class ChangeFeed {
    */
   #getBufferedChanges(id: string, version: number) {
     const current = this.#getActor(id);
-    const changes = this.#recent.filter((change) => change.id === id);
+    const changes = this.#filter((change) => change.id === id);
     const { beganAt } = current ?? changes.at(-1)?.actor ?? {};
     const isWatched = version > 0 ? (beganAt ?? 0) < version : current !== undefined;
     return isWatched ? changes.filter(({ actor }) => actor.beganAt === beganAt) : [];
@@ -136,6 +207,7 @@ export class ChangeFeed {
    * is undefined, returns the current state.
    */
   async after(id: string, since: number | undefined): Promise<WatchResponse> {
+    this.#markAsWatched(toWatchKey(id));
     const { version = 0, status = 'active' } = this.#getActor(id) ?? {};
     const isGone = () => since !== undefined && this.#wasDeleted(id, since);
     if (since !== undefined && version <= since && status === 'active' && !isGone()) {

@@ -99,3 +99,30 @@ test('ChangeFeed reports an actor once if a request repeats its ID', async () =>
   const { changes } = await feed.latest(Array.from({ length: 3 }, () => ['a', 0]));
   expect(changes).toHaveLength(1);
 });
+
+const listEmitted = async (feed: ChangeFeed, since: number) =>
+  (await feed.after('a', since)).changes.map(({ emitted }) => emitted);
+
+test('ChangeFeed retains the changes of a watched actor while many other actors change', async () => {
+  const { feed, write } = createWritableFeed();
+  write(10, 11, '');
+  await feed.after('a', undefined);
+  for (const version of [12, 13]) write(10, version, '', `e${version}`);
+  const other = { version: 1, status: 'active', value: {}, text: '{}' };
+  for (let id = 0; id < 3000; id++) feed.add(`${id}`, other);
+  expect(await listEmitted(feed, 11)).toEqual(['e12', 'e13']);
+  expect(feed.exportWatched()?.changes.map(({ id }) => id)).toEqual(['a', 'a', 'a']);
+});
+
+test('ChangeFeed erases the changes that it imported once their actor is deleted', async () => {
+  const [previous, next] = [createWritableFeed(), createWritableFeed()];
+  previous.write(10, 11, 'secret', 'first');
+  expect(previous.feed.exportWatched()).toBeUndefined();
+  await previous.read(0);
+  next.feed.importWatched(JSON.parse(JSON.stringify(previous.feed.exportWatched())));
+  next.write(10, 12, '', 'second');
+  expect(await listEmitted(next.feed, 10.5)).toEqual(['first', 'second']);
+  next.remove();
+  next.feed.eraseDeleted();
+  expect(await next.read(10.5)).not.toContain('secret');
+});
