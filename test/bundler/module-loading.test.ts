@@ -22,7 +22,7 @@ async function startService(file: string) {
   const address = await service.address();
   return async (path: string, body: string) => {
     const response = await fetch(new URL(path, address), { method: 'POST', body });
-    return { status: response.status, body: await response.json() };
+    return { status: response.status, body: (await response.json()) as any };
   };
 }
 

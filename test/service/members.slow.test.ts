@@ -47,7 +47,7 @@ describeOnNats('maelstate member', () => {
       expect.stringContaining('n2 is not connected yet. Start it if'),
     ]);
     expect(await runMemberCommand('remove', 'n1', '--cluster', 'other')).toEqual([
-      254,
+      1,
       expect.stringContaining(`No node of cluster "other" is connected to NATS at ${server.url}`),
     ]);
     const { stdout } = await lab.run(['status', ...natsArgs]);

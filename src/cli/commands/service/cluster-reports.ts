@@ -1,6 +1,6 @@
-import { UsageError } from '../../../node/wire/usage-error.ts';
 import { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { listReports, type NodeReport } from '../../../service/nats/node-report.ts';
+import { createUnavailableError } from './unavailable.ts';
 
 /** How long to wait for nodes to answer, in milliseconds. */
 const REPORT_TIMEOUT_MS = 1000;
@@ -29,5 +29,7 @@ export async function withNatsWire<T>(
 export async function fetchClusterReports(wire: NatsTransport, url: string): Promise<NodeReport[]> {
   const reports = await listReports(wire, REPORT_TIMEOUT_MS, REPORT_TIMEOUT_MS / 2);
   if (reports.length > 0) return reports;
-  throw new UsageError(`No node of cluster "${wire.cluster}" is connected to NATS at ${url}`);
+  throw createUnavailableError(
+    `No node of cluster "${wire.cluster}" is connected to NATS at ${url}`,
+  );
 }

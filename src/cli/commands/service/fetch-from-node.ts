@@ -6,9 +6,12 @@ import { SERVICE_PORT } from '../../../service/service-port.ts';
 import { parseExact } from '../../../node/wire/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
+import { createUnavailableError } from './unavailable.ts';
 
 const UNAVAILABLE = 503;
 const UNAUTHORIZED = 401;
+/** The responses of a reverse proxy whose service is down. */
+const PROXY_FAILURES = new Set([502, 503, 504]);
 
 /** How long a node may send nothing, in milliseconds. */
 const FETCH_TIMEOUT_MS = 300_000;
@@ -56,9 +59,9 @@ async function fetchPage(page: keyof typeof expectedFields, { address }: Service
   const url = new URL(page, addressWithToken(address).replace(/\/*$/, '/'));
   const { origin, host, pathname } = url;
   const response = await sendRequest(url).catch((error) => {
-    throw new UsageError(`Cannot connect to ${origin}: ${error.message || error.code}`);
+    throw createUnavailableError(`Cannot connect to ${origin}: ${error.message || error.code}`);
   });
-  const status = response.statusCode;
+  const { statusCode: status = 0 } = response;
   const { json: text, pages } = await decodePages(readBody(response, origin));
   const reply = parseObject(text);
   if (status === UNAUTHORIZED && 'type' in reply) {
@@ -70,7 +73,11 @@ async function fetchPage(page: keyof typeof expectedFields, { address }: Service
   response.destroy();
   if (status === UNAVAILABLE && 'problem' in reply) return undefined;
   if (status === UNAVAILABLE && 'text' in reply)
-    throw new UsageError(escapeControlCharacters(`${origin} is unavailable. ${reply.text}`));
+    throw createUnavailableError(
+      escapeControlCharacters(`${origin} is unavailable. ${reply.text}`),
+    );
+  if (PROXY_FAILURES.has(status))
+    throw createUnavailableError(`${origin} is unavailable (HTTP ${status})`);
   throw new UsageError(
     `Unexpected HTTP ${status} response from ${origin}${pathname}: ${escapeControlCharacters(text.slice(0, 80).trim())}\n` +
       'Check --address. For a service embedded in an application, include its path: http://localhost:3000/orders',
@@ -91,7 +98,7 @@ async function* readBody(response: http.IncomingMessage, origin: string): AsyncG
   try {
     yield* response;
   } catch (error) {
-    throw new UsageError(
+    throw createUnavailableError(
       `The response from ${origin} was interrupted (${(error as Error).message}). Check the service's log, and run this command again.`,
     );
   }

@@ -18,6 +18,7 @@ export interface ConfiguredNode extends NodeProgram {
  * `NodeSpec.options`.
  *
  * @param writeError Receives usage errors. By default, they are written to stderr.
+ * @param commandName The prefix of usage errors.
  * @returns the node, with the option values that differ from their defaults in `changedOptions`
  * @throws CommanderError if the arguments are invalid, after reporting the error.
  */
@@ -25,13 +26,14 @@ export function parseNodeArguments(
   definition: NodeDefinition,
   args: readonly string[],
   writeError: (text: string) => void = (text) => process.stderr.write(text),
+  commandName = 'maelstate',
 ): ConfiguredNode & { changedOptions: Record<string, unknown> } {
   const { name, description, options } = definition;
   const command = new Command(name)
     .description(description)
     .configureOutput({
       writeErr: writeError,
-      outputError: (text, write) => write(addRemovedNameHint(text)),
+      outputError: (text, write) => write(formatOptionError(commandName, text)),
     })
     .exitOverride();
   for (const [key, schema] of Object.entries(options.properties)) {
@@ -52,6 +54,11 @@ export function parseNodeArguments(
     ...(inspect && { inspectUrl: inspect }),
     ...(dataDir && { dataDir }),
   };
+}
+
+/** Gives one of Commander's messages the same prefix as the command's other errors. */
+export function formatOptionError(commandName: string, text: string): string {
+  return addRemovedNameHint(text).replace(/^error:/, () => `${commandName}:`);
 }
 
 function createDataDirOption(variable: string): Option {

@@ -67,7 +67,7 @@ export async function loadNodeExtensions(
 async function runWithOptions(definition: NodeDefinition, args: string[]): Promise<void> {
   const { isCommanderError, parseNodeArguments } = await import('./command-line.ts');
   try {
-    const node = parseNodeArguments(definition, args);
+    const node = parseNodeArguments(definition, args, undefined, definition.name);
     runNode(node, await loadNodeExtensions(node));
   } catch (error) {
     if (!isCommanderError(error)) throw error;
