@@ -2,7 +2,6 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { builtInWorkloads } from '../workloads/built-in.ts';
 import type { TestOptions } from '../runner/test-options.ts';
-import type { Workload } from '../workloads/workload.ts';
 import { readText } from '../utils/text-file.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { readRunFile } from './saved-run.ts';
@@ -45,28 +44,24 @@ export function findHistory(path: string): FoundHistory {
     const { workload, settings, availability } = run.options;
     return { file, workload, settings, ...(availability !== undefined && { availability }) };
   }
-  // Maelstrom names a run's parent directory after the workload.
-  const workload = builtInWorkloads.find(
-    (candidate) => candidate.name === basename(dirname(runDirectory)),
-  );
-  return workload
-    ? { file, workload: workload.name, ...readMaelstromOptions(runDirectory, workload) }
-    : { file };
+  return { file, ...readMaelstromOptions(runDirectory) };
 }
 
-/** Reads consistency models and availability from Maelstrom's log: `:consistency-models (:read-committed)`. */
-function readMaelstromOptions(
-  runDirectory: string,
-  { settings = {} }: Workload,
-): Pick<FoundHistory, 'settings' | 'availability'> {
+/** Reads the options that Maelstrom logs when it starts a test, such as `:consistency-models (:read-committed)`. */
+function readMaelstromOptions(runDirectory: string): Omit<FoundHistory, 'file'> {
   const logFile = join(runDirectory, 'jepsen.log');
   const log = existsSync(logFile) ? readText(logFile) : '';
+  // In Maelstrom's store, a run's parent directory is also named after the workload.
+  const [, name = basename(dirname(runDirectory))] = /:workload\s+:([\w-]+)/.exec(log) ?? [];
+  const workload = builtInWorkloads.find((candidate) => candidate.name === name);
   const [, models = ''] = /:consistency-models\s+[[(]([^\])]*)/.exec(log) ?? [];
   const consistencyModels = models.match(/[^\s:,]+/g);
   const [, goal] = /:availability\s+(:total|[\d.]+)/.exec(log) ?? [];
+  // Maelstrom logs the models for every workload, including those that have no such setting.
+  const hasModels = !workload || 'consistencyModels' in (workload.settings ?? {});
   return {
-    ...(consistencyModels &&
-      'consistencyModels' in settings && { settings: { consistencyModels } }),
+    ...(workload && { workload: workload.name }),
+    ...(consistencyModels && hasModels && { settings: { consistencyModels } }),
     ...(goal !== undefined && { availability: goal === ':total' ? 'total' : Number(goal) }),
   };
 }

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { eventToEdn } from '../../support/histories/to-edn.ts';
@@ -337,5 +337,15 @@ describe('maelstate check on a run directory', () => {
     );
     writeFileSync(join(path, 'jepsen.log'), `Running test:\n{:name "txn"\n ${args}}\n`);
     expect((await run(`check ${path}`)).status).toBe(expected);
+
+    const copy = join(folder, `copy-${args.length}`);
+    cpSync(path, copy, { recursive: true });
+    expect((await run(`check ${copy} -w txn-list-append`)).status).toBe(expected);
+    writeFileSync(
+      join(copy, 'jepsen.log'),
+      `Running test:\n{:workload :txn-list-append\n ${args}}\n`,
+    );
+    expect((await run(`check ${copy}`)).status).toBe(expected);
+    expect((await run(`check ${copy}/history.edn`)).status).toBe(expected);
   });
 });
