@@ -6,8 +6,16 @@ import { brandClass } from './brand-class.ts';
  */
 export const EXACT_NUMBER_PREFIX = '\uE000number:';
 
-/** Matches a prefixed number string in the output of `JSON.stringify`. */
-const PREFIXED_NUMBER = new RegExp(String.raw`"${EXACT_NUMBER_PREFIX}(-?\d[\d.eE+-]*)"`, 'g');
+const NUMBER_SOURCE = String.raw`-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?`;
+
+/**
+ * Matches a prefixed number string in the output of `JSON.stringify`. It must not match a property
+ * name or the end of a longer string, because replacing those would produce invalid JSON.
+ */
+const PREFIXED_NUMBER = new RegExp(
+  String.raw`(?<!\\)"${EXACT_NUMBER_PREFIX}(${NUMBER_SOURCE})"(?!:)`,
+  'g',
+);
 
 /**
  * A JSON number that wouldn't survive a round trip through a JavaScript number, such as an integer
@@ -61,7 +69,7 @@ const MAY_LOSE_PRECISION = new RegExp(
 const MAY_NEED_EXACT_TEXT = new RegExp(String.raw`${'\\d'.repeat(16)}|${NUMBER_START}\d+[.eE]`);
 
 /** Matches a valid JSON number. */
-const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
+const NUMBER = new RegExp(`^${NUMBER_SOURCE}$`);
 
 /**
  * Parses JSON, returning an `ExactNumber` for each unsafe integer and for each integer written as a
@@ -195,5 +203,5 @@ function getSignificantDigits(token: string): string {
     .replace(/[eE].*/, '')
     .replaceAll(/[-.]/g, '')
     .replace(/^0+/, '')
-    .replace(/0+$/, '');
+    .replace(/(?<!0)0+$/, ''); // Without the lookbehind, a run of zeros takes quadratic time.
 }

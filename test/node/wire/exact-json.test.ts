@@ -3,7 +3,12 @@ import { Json } from 'maelstate';
 import { Errors } from 'typebox/schema';
 import fc from '../../support/fast-check.ts';
 import { toCanonicalJson } from '../../../src/node/wire/canonical-json.ts';
-import { ExactNumber, parseExact, stringifyExact } from '../../../src/node/wire/exact-json.ts';
+import {
+  ExactNumber,
+  parseExact,
+  parseJson,
+  stringifyExact,
+} from '../../../src/node/wire/exact-json.ts';
 
 describe('exact JSON', () => {
   it.each([
@@ -52,4 +57,19 @@ describe('exact JSON', () => {
       { numRuns: 2000 },
     );
   });
+});
+
+it.each<unknown>([
+  'a"\uE000number:5',
+  '\uE000number:1-',
+  '\uE000number:01',
+  { '\uE000number:5': 1 },
+])('stringifyExact leaves text that resembles an encoded number unchanged: %j', (value) => {
+  expect(JSON.parse(stringifyExact([value]))).toEqual([value]);
+});
+
+// Quadratic work would take far longer than the test's timeout.
+it('parseJson reads a number with a million zeros', () => {
+  const text = `1.${'0'.repeat(1_000_000)}1`;
+  expect(String(parseJson(text))).toBe(text);
 });
