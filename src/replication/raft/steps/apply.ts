@@ -122,7 +122,10 @@ export function emitApplied(
     state,
     ...command,
     isLeader,
-    isFull: isStateFull(step.state),
+    // The size is updated after the entry is applied, and a full service may get no further entry.
+    get isFull() {
+      return isStateFull(step.state);
+    },
     version: versions.service,
     clock,
   };
