@@ -22,9 +22,14 @@ const STOPPED = 2;
 /** Casts an actor to its private members, without a runtime check. */
 export const toInternals = (actor: object) => actor as ActorInternals;
 
-/** Returns whether an object has the members of an XState actor, from any copy of XState. */
+/**
+ * Returns whether an object has the members of an XState actor, from any copy of XState. Data can't
+ * imitate them, because they include an own property that is a function.
+ */
 export const hasActorMembers = (value: object): boolean =>
-  '_parent' in value && 'sessionId' in value;
+  '_parent' in value &&
+  'sessionId' in value &&
+  typeof Object.getOwnPropertyDescriptor(value, 'send')?.value === 'function';
 
 /** Returns whether an actor has started and hasn't stopped. */
 export const isRunning = (actor: object): boolean =>

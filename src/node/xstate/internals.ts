@@ -15,9 +15,10 @@ import type {
  * enforces. To test another XState release, run `npm run test:xstate -- latest`.
  */
 
-/** Returns whether actor logic is a state machine, from any copy of XState. */
+/** Returns whether actor logic is a state machine, from any copy of XState. Data never is. */
 export function isStateMachine(logic: unknown): logic is AnyStateMachine {
-  return (logic as { __xstatenode?: boolean } | undefined)?.__xstatenode === true;
+  const machine = logic as { __xstatenode?: boolean; transition?: unknown } | undefined;
+  return machine?.__xstatenode === true && typeof machine.transition === 'function';
 }
 
 /** Returns all state nodes of a machine by ID, including the root. */

@@ -89,7 +89,7 @@ export function toDisplayJson(value: unknown): Json {
 
   const showObject = (part: object): Json => {
     if (isError(part)) return show(part.message);
-    if (isActor(part)) return { id: part.id };
+    if (isActor(part)) return { id: show(part.id) };
     const isFirst = !seen.has(part);
     const { length = 0 } = isIndexed(part) ? (part as { length?: number }) : {};
     if (!spend(isIndexed(part) ? 2 * ITEM_SIZE * length : measureGrowth(part, seen))) {
