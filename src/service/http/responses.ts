@@ -3,6 +3,7 @@ import { RpcError } from '../../node/api/rpc-error.ts';
 import { errorCodes } from '../../node/wire/error-codes.ts';
 import { stringifyExact } from '../../node/wire/exact-json.ts';
 import type { Body } from '../../node/wire/message.ts';
+import { createEncodingErrorBody } from '../encoding-error.ts';
 import type { ClientRequestId } from '../local-requests.ts';
 
 /** HTTP status for each Maelstrom error code. Unlisted codes map to 409. */
@@ -64,7 +65,13 @@ export function toHttpResponse(
   { type, in_reply_to: _reply, ...parts }: Body,
   includeType: boolean,
 ): Response {
-  if (type !== 'error') return json(200, includeType ? { type, ...parts } : parts);
+  if (type !== 'error') {
+    try {
+      return json(200, includeType ? { type, ...parts } : parts);
+    } catch (error) {
+      return json(500, createEncodingErrorBody(error));
+    }
+  }
   const code = parts['code'] as number;
   const actorStatus = includeType ? undefined : actorStatuses.get(code);
   return json(actorStatus ?? statuses.get(code) ?? 409, { type, ...parts });

@@ -3,8 +3,10 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AnyStateMachine } from 'xstate';
 import type { SidecarNode } from '../../../node/api/sidecar.ts';
+import { quote } from '../../../node/wire/quote.ts';
 import type { PersistedChange } from '../stored-state.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
+import { getErrorMessage } from '../system/side-effects.ts';
 import type { Delivery } from '../store/deliveries.ts';
 import { createHistoryEncoder, type HistoryEncoder } from './history-entry.ts';
 import { type HistoryLimits, HISTORY_TOMBSTONE, HistoryShard } from './history-shard.ts';
@@ -41,6 +43,7 @@ export class ActorHistoryStore {
   readonly #encode: HistoryEncoder;
   readonly #directory: string | undefined;
   readonly #maxRecords: number;
+  readonly #log: SidecarNode['log'];
   /** The cluster time of the latest record, in milliseconds. */
   #now = 0;
   /** The cluster time up to which an earlier process wrote every record. */
@@ -65,6 +68,7 @@ export class ActorHistoryStore {
     this.#encode = createHistoryEncoder(machine, redactedNames);
     this.#directory = folder && join(folder, 'history');
     this.#maxRecords = events + 1;
+    this.#log = log;
     const onWriteResult = (problem?: Error) => {
       if (problem && !this.#hasFailed) {
         log(
@@ -99,7 +103,13 @@ export class ActorHistoryStore {
     const name = JSON.stringify(id);
     const shard = this.#getShard(id);
     if (actor) {
-      shard.add(`${name}\t${this.#encode(actor, change)}`);
+      try {
+        shard.add(`${name}\t${this.#encode(actor, change)}`);
+      } catch (error) {
+        // The change is already committed.
+        const text = `Cannot record version ${actor.version} of actor ${quote(id)} in the history: ${getErrorMessage(error)}`;
+        this.#log(text, 'warning');
+      }
     } else {
       shard.add(`${name}\t${HISTORY_TOMBSTONE}`);
       this.#shardsToCompact.add(shard);

@@ -44,7 +44,12 @@ export function createFilter(
     // Fast path: rule out plain JSON snapshots by substring search, without parsing them.
     if (text.startsWith('{') && conditions.some(({ inJson }) => !text.includes(inJson)))
       return false;
-    const actorContext = toDisplayJson(deserializeActorState(machine, text).snapshot.context);
+    let actorContext: Json;
+    try {
+      actorContext = toDisplayJson(deserializeActorState(machine, text).snapshot.context);
+    } catch {
+      return false; // One unreadable actor must not hide the others.
+    }
     return conditions.every(({ path, text: wanted }) => matchesAtPath(actorContext, path, wanted));
   };
 }

@@ -64,7 +64,7 @@ export function toActorDetails(
     ...toTimestampField('changedAt', actor.changedAt),
     ...(timers.length > 0 && {
       timers: timers.map(({ id, event, at }) => ({
-        event: event?.type ?? id,
+        event: toDisplayJson(event?.type ?? id) as string,
         dueAt: formatTimestamp(at),
       })),
     }),

@@ -2,10 +2,12 @@ import { type AnyStateMachine, matchesState } from 'xstate';
 import type { VersionedMap } from '../../../replication/collections/versioned-map.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { assertStateExists } from '../errors.ts';
+import { getErrorMessage } from '../system/side-effects.ts';
 import { getActorStatus } from '../system/states.ts';
 import { clip } from '../../../node/wire/quote.ts';
 import { withDisplayLimit } from '../values/display.ts';
 import { toActorDetails } from './actor-view.ts';
+import type { ActorDetails } from './follow-actor.ts';
 import { forEachChunked } from './for-each-chunked.ts';
 import { createFilter, type ActorFilter, isStuck } from './actor-filter.ts';
 
@@ -78,7 +80,13 @@ export async function listActors(
   const describe = ({ id, kept: actor }: (typeof found)[number]) => {
     const status = getActorStatus(machine, actor);
     const needsAttention = status === 'error' || isStuck(actor, now);
-    const details = include || needsAttention ? toActorDetails(machine, actor) : undefined;
+    let details: ActorDetails | undefined;
+    try {
+      if (include || needsAttention) details = toActorDetails(machine, actor);
+    } catch (error) {
+      const text = `Cannot read the stored actor: ${getErrorMessage(error)}`;
+      return { id, value: actor.value, status, error: text };
+    }
     const { context, beganAt, changedAt, error, running } = details ?? {};
     return {
       id,

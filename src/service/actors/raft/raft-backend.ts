@@ -2,6 +2,8 @@ import type { MessageEvent } from '../../../node/api/events.ts';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
 import { isRpcError } from '../../../node/api/rpc-error.ts';
 import type { Sidecar, SidecarNode } from '../../../node/api/sidecar.ts';
+import type { Body } from '../../../node/wire/message.ts';
+import { createEncodingErrorBody } from '../../encoding-error.ts';
 import type { ActorStore } from '../actor-reader.ts';
 import { type ActorRequestHandler, waitBeforeRetry } from '../actor-request-handler.ts';
 import { actorProtocol } from '../actor-requests.ts';
@@ -110,9 +112,16 @@ export class RaftBackend implements Sidecar, ActorStore {
 
   receive({ type, src, body }: MessageEvent): boolean {
     if (!Object.hasOwn(actorProtocol.specs, type)) return false;
-    void this.#handler.handle(src, body).then((response) => {
+    const respond = (response: Body) => {
       response.in_reply_to = body.msg_id as number;
       this.#node.say({ type: 'send', dest: src, body: response });
+    };
+    void this.#handler.handle(src, body).then((response) => {
+      try {
+        respond(response);
+      } catch (error) {
+        respond(createEncodingErrorBody(error));
+      }
     });
     return true;
   }

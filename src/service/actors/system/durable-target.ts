@@ -19,6 +19,9 @@ export function resolveDurableTarget(
   { type }: AnyEventObject,
 ): Reference | undefined {
   const to = parseActorReference(target);
+  // The outbox stores the type as JSON, and a machine can forward an event that a user supplied.
+  if (to && typeof type !== 'string')
+    throw new TypeError(`Cannot send an event to ${to.machine}/${to.id}: its type is not a string`);
   if (to || !source || (isActor(target) && target !== source)) return to;
   const { logic, id } = source;
   const isItself = isActor(target);
