@@ -10,7 +10,7 @@ import type { HistoryRecord } from './history/history-store.ts';
 import { historyToTest } from './history/to-test.ts';
 import type { ActorSource } from './host/host-environment.ts';
 import type { HostedActorsState, PersistedChange } from './stored-state.ts';
-import type { MachineModule } from './machine-module.ts';
+import { getRedactedNames, type MachineModule } from './machine-module.ts';
 import type { OutboxDispatcher } from './messaging/outbox-dispatcher.ts';
 import { listTrafficCounts } from './messaging/traffic.ts';
 import { listUndeliveredOfSender, resendOrDrop } from './messaging/undelivered.ts';
@@ -197,7 +197,7 @@ export class ActorReader {
   }
 
   async #readHistory({ id, as, since }: ActorRequestBody & { type: 'history' }): Promise<object> {
-    const { name, machine, history } = this.#settings;
+    const { name, machine, module, history } = this.#settings;
     const { actor } = await this.#readCurrent(id);
     if (!actor) throw createActorNotFoundError(id);
     // The oldest record only supplies the state before the others.
@@ -206,7 +206,7 @@ export class ActorReader {
     const records = stored.filter((record) => record.actor.beganAt === actor.beganAt);
     return withDisplayLimit(() =>
       as === 'test'
-        ? { test: historyToTest(machine, name, id, records) }
+        ? { test: historyToTest(machine, name, id, records, getRedactedNames(module)) }
         : describeHistory(machine, records, history.events, since),
     );
   }

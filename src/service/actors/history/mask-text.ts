@@ -26,8 +26,14 @@ const escapeCharacter = (character: string) =>
  * Masks the values of credential headers, and of the properties in `names`, in raw HTTP headers,
  * JSON, and the output of `util.inspect`. Names match in any case. An unquoted value is masked up
  * to the end of its line.
+ *
+ * @param shouldMask Receives the text between the previous value and the next one.
  */
-export function maskText(text: string, names: readonly string[] = []): string {
+export function maskText(
+  text: string,
+  names: readonly string[] = [],
+  shouldMask = (_before: string) => true,
+): string {
   const listed = names.length > 0 ? `|${WORD_START}(?:${toAlternatives(names)})` : '';
   const label = new RegExp(`(?:${CREDENTIAL_SUFFIX}${listed})(?:${SEPARATOR})`, 'gi');
   let masked = '';
@@ -38,29 +44,31 @@ export function maskText(text: string, names: readonly string[] = []): string {
     const quote = quoted.slice(0, 1);
     const valueEnd = quoted === '' ? findUnquotedEnd(text, start) : start + quoted.length;
     if (valueEnd === start) continue;
-    masked += `${text.slice(end, start)}${quote}${REDACTED}${quote}`;
+    const before = text.slice(end, start) + quote;
+    masked += shouldMask(before) ? `${before}${REDACTED}${quote}` : text.slice(end, valueEnd);
     end = label.lastIndex = valueEnd;
   }
   return masked + text.slice(end);
 }
 
-/** Replaces each occurrence of the text that `maskText` turned into `masked` with `masked`. */
-export function maskOriginal(text: string, masked: string): string {
-  const [head = '', ...tails] = masked.split(REDACTED);
-  if (head === '') return text;
-  let result = '';
-  let end = 0;
-  for (let start = text.indexOf(head); start !== -1; start = text.indexOf(head, end)) {
-    let index = start + head.length;
-    for (const tail of tails) {
-      index = tail === '' ? findUnquotedEnd(text, index) : text.indexOf(tail, index);
-      if (index === -1) return result + text.slice(end);
-      index += tail.length;
-    }
-    result += text.slice(end, start) + masked;
-    end = index;
+/** How many characters before a masked value identify the text that it belongs to. */
+const LEAD_LENGTH = 32;
+
+/**
+ * Returns a function that masks the originals of `maskedTexts` wherever they occur in a text. It
+ * recognizes a value by the characters before it, so its cost doesn't depend on the number of texts.
+ */
+export function createOriginalMasker(maskedTexts: Iterable<string>, names: readonly string[]) {
+  const leads = new Set<string>();
+  for (const text of maskedTexts) {
+    for (const part of text.split(REDACTED).slice(0, -1)) leads.add(part.slice(-LEAD_LENGTH));
   }
-  return result + text.slice(end);
+  const isRecorded = (before: string) => {
+    for (let length = 1; length <= LEAD_LENGTH; length++)
+      if (leads.has(before.slice(-length))) return true;
+    return false;
+  };
+  return (text: string) => (leads.size > 0 ? maskText(text, names, isRecorded) : text);
 }
 
 function matchAt(pattern: RegExp, text: string, index: number): string {
@@ -72,7 +80,7 @@ function matchAt(pattern: RegExp, text: string, index: number): string {
 function findUnquotedEnd(text: string, start: number): number {
   const line = matchAt(REST_OF_LINE, text, start);
   const end = start + line.length;
-  if (!line.endsWith('{') && !line.endsWith('[')) return end;
+  if (text[end] !== '\n' || (!line.endsWith('{') && !line.endsWith('['))) return end;
   const indent = matchAt(/ */y, text, text.lastIndexOf('\n', start) + 1);
   return end + matchAt(new RegExp(`(?:\\n${indent} .*)*(?:\\n *[\\]}])?`, 'y'), text, end).length;
 }
