@@ -21,6 +21,13 @@ export interface ActorHistoryEvent extends AnyEventObject {
   [DELAYED_KEY]?: true;
 }
 
+/** Removes the properties that only the history may set. An event's sender can choose any properties. */
+function withoutMarkers(event: AnyEventObject): ActorHistoryEvent {
+  if (!(CHILD_ID_KEY in event || DELAYED_KEY in event)) return event;
+  const { [CHILD_ID_KEY]: _child, [DELAYED_KEY]: _delayed, ...properties } = event;
+  return { ...properties, type: event.type };
+}
+
 /**
  * Converts the internal result event of a promise or observable to the event that its parent
  * receives, by event type.
@@ -48,7 +55,7 @@ export function toTimerHistoryEvent(
 ): ActorHistoryEvent {
   if (!receiver) return { type: TIMER_FIRED };
   return {
-    ...event,
+    ...withoutMarkers(event),
     ...(getParentActor(receiver) && { [CHILD_ID_KEY]: receiver.id }),
     ...(!event.type.startsWith('xstate.') && { [DELAYED_KEY]: true }),
   };
@@ -66,8 +73,8 @@ export function toHistoryEvents(
   if (!event || !receiver) return [{ type: 'xstate.init', ...(input !== undefined && { input }) }];
   const { id } = receiver;
   const parent = getParentActor(receiver);
-  if (!parent) return [event];
+  if (!parent) return [withoutMarkers(event)];
   const parentEvent = parentEventBuilders[event.type]?.(id, event);
-  if (!parentEvent) return [{ ...event, [CHILD_ID_KEY]: id }];
+  if (!parentEvent) return [{ ...withoutMarkers(event), [CHILD_ID_KEY]: id }];
   return [getParentActor(parent) ? { ...parentEvent, [CHILD_ID_KEY]: parent.id } : parentEvent];
 }
