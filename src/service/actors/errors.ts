@@ -9,7 +9,7 @@ import { getErrorMessage } from './system/side-effects.ts';
 import {
   stringifyStateValue,
   parseStatePath,
-  getStateTags,
+  resolveStateTags,
   listEventTypes,
 } from './system/states.ts';
 import { checkExpansion } from './values/expansion.ts';
@@ -100,20 +100,45 @@ export function assertWithinStateLimit(
   const problem = before
     ? `Actor "${id}" cannot grow by more than ${MAX_GROWTH_WHEN_FULL} characters`
     : `Cannot create actor "${id}"`;
-  const text = `${problem}: the total size of all actors has reached the limit. Delete actors or raise --max-state.`;
-  throw new RpcError('abort', text);
+  throw createStateLimitError(problem);
 }
+
+/**
+ * Checks a request with an idempotency key while the state is at its size limit. The stored key
+ * repeats the actor ID, and a retried event stores its key even if no transition handles it.
+ *
+ * @throws RpcError if the key would be stored without an actor, or is longer than `MAX_GROWTH_WHEN_FULL`.
+ */
+export function assertKeyWithinStateLimit(
+  { type, id, repeated_after_ms }: ActorCommand,
+  actor: PersistedActor | undefined,
+  storedKey: string,
+): void {
+  if (!actor && type === 'send' && repeated_after_ms !== undefined)
+    throw createStateLimitError(`Cannot create actor "${clip(id)}"`);
+  if (actor && (type === 'send' || type === 'retry') && storedKey.length > MAX_GROWTH_WHEN_FULL) {
+    throw createStateLimitError(
+      `Cannot store an idempotency key and actor ID of more than ${MAX_GROWTH_WHEN_FULL} characters`,
+    );
+  }
+}
+
+const createStateLimitError = (problem: string) =>
+  new RpcError(
+    'abort',
+    `${problem}: the total size of all actors has reached the limit. Delete actors or raise --max-state.`,
+  );
 
 /** Throws an `RpcError` if the machine doesn't define `state`. */
 export function assertStateExists(machine: AnyStateMachine, state: StateValue): void {
-  if (getStateTags(machine, parseStatePath(state))) return;
+  if (resolveStateTags(machine, parseStatePath(state))) return;
   const states = Object.keys(machine.states).join(', ');
   const text = `Unknown state "${stringifyStateValue(state)}". Top-level states: ${states || 'none'}.`;
   throw new RpcError('malformed-request', text);
 }
 
 /** @throws RpcError if a packed value in a request is malformed, too deeply nested, or expands too much */
-function checkPackedValues({
+export function checkPackedValues({
   type,
   packed,
   at,
@@ -142,6 +167,16 @@ function checkPackedValues({
   }
 }
 
+/** Limits the types that a wildcard matches, because interpreters cache transitions by event type. */
+const MAX_EVENT_TYPE_LENGTH = 1000;
+
+function isReservedEventType(type: string, declared: readonly string[]): boolean {
+  // XState also matches a wildcard such as `maelstate.*` with the bare prefix.
+  if (type === 'xstate' || type === 'maelstate')
+    return !declared.includes(type) || declared.includes(`${type}.*`);
+  return type !== ROUTE_EVENT_TYPE && /^(xstate|maelstate)\.|^\*$/.test(type);
+}
+
 /** @throws RpcError if the request names an unknown machine or event type, or has an invalid packed value */
 export function validateActorRequest(
   name: string,
@@ -167,10 +202,9 @@ export function validateActorRequest(
     if (typeof event !== 'string') {
       const [example = 'add'] = getEventTypes();
       problem = `The request has no event. Send a JSON body such as ${JSON.stringify({ type: example })}.`;
-    } else if (
-      !isKnown ||
-      (event !== ROUTE_EVENT_TYPE && /^(xstate|maelstate)\.|^\*$/.test(event))
-    ) {
+    } else if (event.length > MAX_EVENT_TYPE_LENGTH && !events.includes(event)) {
+      problem = `The event type "${clip(event)}" is longer than ${MAX_EVENT_TYPE_LENGTH} characters. Put data in other properties of the event.`;
+    } else if (!isKnown || isReservedEventType(event, events)) {
       const hint =
         getEventTypes().length > 0
           ? `Valid types: ${getEventTypes().join(', ')}.`

@@ -13,7 +13,11 @@ import { decodePayload } from '../serialization.ts';
 import { toStoredActorView, toActorView } from '../queries/actor-view.ts';
 import { auditActor } from '../queries/audit.ts';
 import { findPreviousResult, type IdempotencyRecord } from './idempotency.ts';
-import { checkCreateByEvent, createActorNotFoundError } from '../errors.ts';
+import {
+  assertKeyWithinStateLimit,
+  checkCreateByEvent,
+  createActorNotFoundError,
+} from '../errors.ts';
 import { stringifyStateValue, getActorStatus } from '../system/states.ts';
 import { getCreateOn } from '../machine-module.ts';
 
@@ -44,6 +48,8 @@ export async function handleActorCommand(
     await writer.confirmOwnership();
     return respondToDuplicate(command, environment, previousResult);
   }
+  if (idempotencyRecord && environment.isFull?.())
+    assertKeyWithinStateLimit(command, actor, idempotencyRecord.key);
   if (command.type === 'start') {
     return { isNew: !actor, ...toActorView(machine, await runStep(() => !actor)) };
   }

@@ -1,5 +1,5 @@
 import { type AnyStateMachine, type AnyStateNode, pathToStateValue } from 'xstate';
-import { getStateTags } from '../system/states.ts';
+import { resolveStateTags } from '../system/states.ts';
 import type { ActorFilter } from './actor-filter.ts';
 
 /**
@@ -21,7 +21,7 @@ export function toActorConditions(machine: AnyStateMachine, filter: ActorFilter)
   // A backslash escapes a dot in a state name.
   const path = state === undefined || state.includes('\\') ? undefined : state.split('.');
   // A list must see every actor in an unknown state, to tell a removed state from a misspelled one.
-  if (path && !getStateTags(machine, pathToStateValue(path))) return { state: path };
+  if (path && !resolveStateTags(machine, pathToStateValue(path))) return { state: path };
   return {
     status,
     state: path,

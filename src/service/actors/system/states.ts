@@ -3,6 +3,18 @@ import { type AnyStateMachine, type AnyStateNode, pathToStateValue, type StateVa
 const tagsByMachine = new WeakMap<AnyStateMachine, Map<string, readonly string[] | undefined>>();
 
 /** Returns the tags of a state value, or `undefined` if the machine has no such state. */
+export function resolveStateTags(
+  machine: AnyStateMachine,
+  value: StateValue,
+): readonly string[] | undefined {
+  try {
+    return [...machine.resolveState({ value, context: {} }).tags];
+  } catch {
+    return undefined;
+  }
+}
+
+/** Caches `resolveStateTags` without a limit, so pass only the states of actors, never of requests. */
 export function getStateTags(
   machine: AnyStateMachine,
   value: StateValue,
@@ -12,10 +24,7 @@ export function getStateTags(
   tagsByMachine.set(machine, tagsByState);
   const name = stringifyStateValue(value);
   if (tagsByState.has(name)) return tagsByState.get(name);
-  let tags: readonly string[] | undefined;
-  try {
-    tags = [...machine.resolveState({ value, context: {} }).tags];
-  } catch {} // The machine has no such state.
+  const tags = resolveStateTags(machine, value);
   tagsByState.set(name, tags);
   return tags;
 }

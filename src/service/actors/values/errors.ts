@@ -19,6 +19,11 @@ const SYMBOL = 'maelstate.symbol:';
 
 const MAX_LINEAGE_LENGTH = 1000;
 
+/** The registered symbols that errors have used. Such a symbol is never freed, and a request can name any. */
+const symbolNames = new Set<string>();
+const MAX_SYMBOLS = 1000;
+const MAX_SYMBOL_LENGTH = 200;
+
 interface Metadata extends ErrorClassId {
   /** The fields that were not enumerable own properties of the error. */
   kinds: Record<string, 'inherited' | 'nonEnumerable'>;
@@ -38,6 +43,7 @@ export function errorToRecord(error: Error, onLoss = () => {}): Record<string, u
   const add = (key: string | symbol, kind?: Metadata['kinds'][string]) => {
     const symbol = typeof key === 'symbol' ? Symbol.keyFor(key) : undefined;
     const field = typeof key === 'string' ? key : symbol && SYMBOL + symbol;
+    if (symbol) symbolNames.add(symbol);
     if (!field || field === '__proto__' || field === METADATA) return onLoss();
     try {
       record[field] = Reflect.get(error, key);
@@ -97,7 +103,7 @@ export function restoreError(error: Error, record: unknown): Error {
   const inherited: string[] = [];
   for (const [field, value] of Object.entries(fields)) {
     const kind = Object.hasOwn(kinds, field) ? kinds[field] : undefined;
-    const key = field.startsWith(SYMBOL) ? Symbol.for(field.slice(SYMBOL.length)) : field;
+    const key = toPropertyKey(field);
     if (kind === 'inherited') inherited.push(field);
     else defineOwnProperty(error, key, value, kind === undefined);
   }
@@ -105,6 +111,14 @@ export function restoreError(error: Error, record: unknown): Error {
     if (!inheritsValue(error, key, fields[key])) defineOwnProperty(error, key, fields[key], false);
   }
   return error;
+}
+
+/** Beyond the limits, a field that stands for a symbol stays a string, and is written back unchanged. */
+function toPropertyKey(field: string): string | symbol {
+  if (!field.startsWith(SYMBOL)) return field;
+  const name = field.slice(SYMBOL.length);
+  if (symbolNames.size < MAX_SYMBOLS && name.length <= MAX_SYMBOL_LENGTH) symbolNames.add(name);
+  return symbolNames.has(name) ? Symbol.for(name) : field;
 }
 
 function inheritsValue(error: Error, key: string, value: unknown): boolean {

@@ -52,8 +52,10 @@ export interface OwnedState {
   notes: HeaderNotes;
   /** The number of keys in the current generation. */
   keyCount: number;
-  /** Approximate length of the resident maps as JSON, in characters. */
+  /** Approximate length of the resident maps as JSON, in characters, plus `unhandledLength`. */
   length: number;
+  /** The length of the keys of unhandled events that this owner stored since keys were last removed. */
+  unhandledLength?: number;
 }
 
 const measureEntry = (key: string, value: unknown) =>
@@ -122,6 +124,14 @@ export function applyWrites(
     if (write.wakeup) setWakeup(write.wakeup.id, write.wakeup.time);
   }
   if (keys.size > 0) addKeyRows(environment, keys, next, changes);
+  // No actor accounts for these keys, because an unhandled event doesn't create one.
+  const { unhandledLength = 0 } = before;
+  const removesKeys =
+    changes.droppedKeys || writes.some(({ command }) => command?.type === 'forget');
+  next.unhandledLength = removesKeys ? 0 : unhandledLength;
+  for (const { untaken = [] } of writes)
+    for (const { key } of untaken) next.unhandledLength += key.length;
+  next.length += next.unhandledLength - unhandledLength;
   for (const map of RESIDENT_MAPS) {
     if (state[map] === before.store[map]) continue;
     for (const [key, old, value] of state[map].differences(before.store[map] as never)) {
