@@ -23,6 +23,17 @@ const CONTEXT_PARAM_PREFIX = 'context.';
 /** Path parameters of an actor route. `kind` is the machine name. */
 type RouteParams = { kind?: string; id?: string };
 
+/** @throws TypeError if a parameter has several values, of which only one could be applied. */
+function parseQuery({ req }: Context): Record<string, string> {
+  const entries = Object.entries(req.queries()).map(([name, [value, ...others]]) => {
+    if (others.every((other) => other === value)) return [name, value];
+    throw new TypeError(
+      `The query parameter "${name}" is repeated with different values. Pass it only once.`,
+    );
+  });
+  return Object.fromEntries(entries);
+}
+
 /** Converts the `Idempotency-Key` and `If-Match` headers to request fields. */
 function parseRequestHeaders({ req }: Context): object {
   const [key, match] = [req.header('idempotency-key'), req.header('if-match')];
@@ -54,7 +65,7 @@ export function addActorRoutes(
   ask: SendNodeRequest,
   isOnlyMachine: boolean,
 ): void {
-  const list = (context: Context) => respond(context, () => buildListRequest(context.req.query()));
+  const list = (context: Context) => respond(context, () => buildListRequest(parseQuery(context)));
   app.get('/:kind', (context, next) => {
     return context.req.param('kind') === name ? list(context) : next();
   });
@@ -79,7 +90,7 @@ export function addActorRoutes(
   app.on('GET', getRoutePaths('/:id/history'), (context, next) => {
     const { kind, id = '' }: RouteParams = context.req.param();
     if (isOtherMachine(kind)) return next();
-    const { since, ...query } = context.req.query();
+    const { since, ...query } = parseQuery(context);
     const body = { ...query, type: 'history', id, ...(since && { since: Number(since) }) };
     const pendingResponse = respond(context, () => body);
     return query['as'] === 'test' ? toPlainTextResponse(pendingResponse) : pendingResponse;
