@@ -8,6 +8,21 @@ import { HttpRouteRejection } from './responses.ts';
  */
 const MAX_CONCURRENT_CHECKS = 10;
 
+/** The request that an `Authorize` callback decides on, whichever route carried it. */
+export interface AuthorizeRequest {
+  /**
+   * The request type, such as `send`, `start`, `get`, or a type that a replicated service defines.
+   * For an operational route, it is `health`, `ready`, `status`, `metrics`, or `backup`.
+   */
+  readonly type: string;
+  /** For `send`, the event that the machine would receive. Only its `type` is known to be a string. */
+  readonly event?: { readonly type: string; readonly [property: string]: unknown };
+  /** For `start`, the input that the machine would receive. */
+  readonly input?: unknown;
+  /** The other fields, as the caller sent them. The service validates them after the callback. */
+  readonly [field: string]: unknown;
+}
+
 /**
  * An authorization callback. Return `true` to allow the request. Any other value denies it.
  *
@@ -15,11 +30,17 @@ const MAX_CONCURRENT_CHECKS = 10;
  * each actor that a client subscribes to, with up to 10 concurrent calls.
  *
  * @param id The ID of the requested actor, which may not exist yet. It is `undefined` for requests
- *   that cover all actors, such as a list, and for services without actors.
+ *   that need service-wide access, such as a list, and for services without actors.
+ * @param request What the caller wants to do. A callback that ignores it lets a user send any event
+ *   to their actors, choose their input, and delete them.
  */
-export type Authorize = (
-  id: string | undefined,
-) => boolean | undefined | Promise<boolean | undefined>;
+export type Authorize = {
+  // This signature lets an application call its own one-parameter callback with only an ID.
+  (id: string | undefined, ...rest: never[]): Decision;
+  (id: string | undefined, request: AuthorizeRequest): Decision;
+};
+
+type Decision = boolean | undefined | Promise<boolean | undefined>;
 
 /**
  * A second argument that a web framework passes to `fetch` and that is ignored. It can be any
@@ -27,10 +48,15 @@ export type Authorize = (
  */
 export type FrameworkArgument = object & { call?: never; then?: never };
 
+/** Checks a request for each of the given IDs, and throws an `HttpRouteRejection` if any is denied. */
+export type AccessCheck = (
+  ids: readonly (string | undefined)[],
+  request: AuthorizeRequest,
+) => Promise<void>;
+
 /** The Hono environment of a request for which the application passed an `Authorize` callback. */
 export interface AccessControl {
-  /** Checks access to the given actors, and throws an `HttpRouteRejection` if any is denied. */
-  check?(ids: readonly (string | undefined)[]): Promise<void>;
+  check?: AccessCheck;
 }
 
 /**
@@ -46,8 +72,8 @@ export async function fetchIfAuthorized(
 ): Promise<Response> {
   if (typeof authorize !== 'function') return app.fetch(request);
   const failures: unknown[] = [];
-  const check: AccessControl['check'] = async (ids) => {
-    const decisions = await authorizeAll(ids, authorize).catch((error) => {
+  const check: AccessCheck = async (ids, described) => {
+    const decisions = await authorizeAll(ids, (id) => authorize(id, described)).catch((error) => {
       failures.push(error);
       const text = 'The authorization check failed. Try again later.';
       throw new RpcError('temporarily-unavailable', text);
@@ -68,7 +94,7 @@ export async function fetchIfAuthorized(
 
 async function authorizeAll(
   ids: readonly (string | undefined)[],
-  authorize: Authorize,
+  authorize: (id: string | undefined) => unknown,
 ): Promise<unknown[]> {
   const decisions: unknown[] = [];
   const queue = ids.entries(); // All workers share this iterator.

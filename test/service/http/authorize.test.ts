@@ -4,6 +4,7 @@ import { type MayAsk, serve } from 'maelstate/service';
 import locks from '../../../machines/locks/locks.ts';
 import { listen } from '../../../src/transport/http/listen.ts';
 import { actorProtocol } from '../../../src/service/actors/actor-requests.ts';
+import { pack } from '../../../src/service/actors/serialization.ts';
 import { OPERATIONAL_PATHS } from '../../../src/service/http/health-endpoints.ts';
 import cart from '../../support/actors/cart.ts';
 
@@ -72,8 +73,6 @@ const types: [type: string, parts: object, ids: (string | undefined)[]][] = [
   ['get', { id: 'ann:1' }, singleActor],
   ['watch', { id: 'ann:1' }, singleActor],
   ['history', { id: 'ann:1' }, singleActor],
-  ['audit', { id: 'ann:1' }, singleActor],
-  ['wake', { id: 'ann:1' }, singleActor],
   ['retry', { id: 'ann:1' }, singleActor],
   ['latest', { since: Object.entries({ 'ann:1': 0, 'ann:2': 0 }) }, ['ann:1', 'ann:2']],
   ['end', { id: 'ann:1' }, singleActor],
@@ -81,9 +80,13 @@ const types: [type: string, parts: object, ids: (string | undefined)[]][] = [
   ['undelivered', {}, serviceWide],
   ['resend', { id: 'ann:1' }, singleActor],
   ['drop', { id: 'ann:1' }, singleActor],
-  // Only other services send `receive`. It can impersonate any actor, so it needs service-wide
-  // access.
-  ['receive', { id: 'ann:1' }, serviceWide],
+  // These types and fields are for peers and tests.
+  ['receive', { id: 'ann:1', packed: '[{"type":1},"add"]' }, serviceWide],
+  ['wake', { id: 'ann:1' }, serviceWide],
+  ['audit', { id: 'ann:1' }, serviceWide],
+  ['start', { id: 'ann:1', at: pack({ value: 'open', context: { items: [] } }) }, serviceWide],
+  ['start', { id: 'ann:1', hasJournal: true }, serviceWide],
+  ['send', { id: 'ann:1', event: add, passedOn: { token: 0, id: '' } }, serviceWide],
   // These requests ignore `id` or have no valid ID, so they need service-wide access.
   ['list', { id: 'ann:1' }, serviceWide],
   ['count', { id: 'ann:1' }, serviceWide],
@@ -117,8 +120,8 @@ test.each(cases)(
     await carts.send('ann:1', add);
     const before = await carts.history('ann:1');
     const checkedIds: unknown[] = [];
-    const mayAsk: MayAsk = (...args) => {
-      checkedIds.push(...args);
+    const mayAsk: MayAsk = (id) => {
+      checkedIds.push(id);
       return false;
     };
     const request = create();
@@ -154,6 +157,7 @@ test.each([{ params: {} }, { incoming: 1, outgoing: 2 }, undefined])(
 
 // Next.js type-checks its route handlers.
 carts.fetch satisfies (request: Request, context: { params: Promise<object> }) => unknown;
+void allowAnnOnly('ann:1'); // An application can call its own callback with only an ID.
 // @ts-expect-error passing the result instead of the callback would skip authorization
 void (() => carts.fetch(createRequest(path), allowAnnOnly('ann:1')));
 

@@ -1,0 +1,73 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { RpcError } from '../../node/api/rpc-error.ts';
+import { createBodyValidator } from '../../node/api/shape.ts';
+import { Json } from '../../node/wire/json-value.ts';
+import type { Body } from '../../node/wire/message.ts';
+import { checkPackedValues } from '../actors/errors.ts';
+import { LONG_POLL_MS } from '../actors/queries/follow-actor.ts';
+import { createReplyAddress } from '../actors/reply-address.ts';
+import {
+  getRequestActorIds,
+  isActorRequestType,
+  isUserRequest,
+  removeUndeclaredFields,
+} from '../actors/request-audiences.ts';
+import { decodePayload, type PayloadFields } from '../actors/serialization.ts';
+import type { ClientRequestId, LocalRequests } from '../local-requests.ts';
+import type { AccessCheck, AuthorizeRequest } from './authorize.ts';
+
+/**
+ * Passes an HTTP caller's request to an actor service, and returns the response. Every route uses
+ * this function.
+ *
+ * @param check Present if the application passed an `Authorize` callback.
+ */
+export async function sendActorRequest(
+  requests: LocalRequests,
+  received: Body,
+  requestId: ClientRequestId | undefined,
+  check: AccessCheck | undefined,
+): Promise<Body> {
+  const body = removeUndeclaredFields(received);
+  if (check) {
+    const ids = getRequestActorIds(body);
+    // A client polls without IDs while all its actors are denied, and polls again after each response.
+    if (ids?.length === 0) return delay(LONG_POLL_MS, { type: 'latest_ok', changes: [], gone: [] });
+    const request = toAuthorizeRequest(body);
+    if (!isUserRequest(body)) await check([undefined], request);
+    if (ids) await check(ids, request);
+  }
+  // The replication engine deduplicates its own requests by their source. Actors use idempotency keys.
+  if (!requestId || !isActorRequestType(body.type)) return requests.ask(body, requestId);
+  return requests.ask(body, { ...requestId, client: createReplyAddress(requestId.client) });
+}
+
+const validateJson = createBodyValidator('payload', { payload: Json }, {});
+
+/**
+ * Describes a request for the callback, with the event or input that the machine would receive.
+ *
+ * @throws RpcError if the payload is invalid, so that the callback can rely on its shape and size.
+ */
+function toAuthorizeRequest(body: Body): AuthorizeRequest {
+  const { type } = body;
+  if (type !== 'send' && type !== 'receive' && type !== 'start') {
+    const { event: _event, input: _input, ...fields } = body;
+    return fields;
+  }
+  const { packed, event, input, ...fields } = body;
+  const name = type === 'start' ? 'input' : 'event';
+  const checked = validateJson({ type: 'payload', payload: event ?? input ?? null });
+  if (typeof checked === 'string') throw createMalformedError(checked.replace('/payload', name));
+  if (packed !== undefined && typeof packed !== 'string')
+    throw createMalformedError('packed must be a string');
+  checkPackedValues(body);
+  const payload = decodePayload(body as PayloadFields);
+  if (type === 'start') return { ...fields, input: payload };
+  if (typeof (payload as { type?: unknown } | undefined)?.type !== 'string')
+    throw createMalformedError('it has no event. Send a JSON body such as {"type":"NAME"}');
+  return { ...fields, event: payload as NonNullable<AuthorizeRequest['event']> };
+}
+
+const createMalformedError = (problem: string) =>
+  new RpcError('malformed-request', `Invalid request: ${problem}.`);
