@@ -1,0 +1,218 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { type Served, serve, type ServeOptions } from 'maelstate/service';
+import { assign, createMachine, StateNode } from 'xstate';
+import { ActorHistoryStore } from '../../../src/service/actors/history/history-store.ts';
+import { createOriginalMasker, maskText } from '../../../src/service/actors/history/mask-text.ts';
+import { listActors } from '../../../src/service/actors/queries/list-actors.ts';
+import { pack, unpack } from '../../../src/service/actors/serialization.ts';
+import { toHttpResponse } from '../../../src/service/http/responses.ts';
+import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
+import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
+import { createCaller, order, post } from './shop.ts';
+
+const running: Served[] = [];
+afterEach(async () => {
+  jest.restoreAllMocks();
+  for (const service of running.splice(0)) await service.close();
+});
+
+async function start(machine: object = order, options?: ServeOptions) {
+  const settings = { path: '/api', log: () => {}, totalTimeoutMs: 30_000, ...options };
+  const service: any = await serve(machine as never, settings);
+  running.push(service);
+  const call = createCaller(service, '/api');
+  return { service, call, get: (route: string) => call({ method: 'GET', route }) };
+}
+
+const actorMembers = { _parent: null, sessionId: 's', id: 1n };
+const snapshotMembers = { machine: { __xstatenode: true }, value: 'missing', historyValue: {} };
+
+test.each([
+  ['an array', Object.assign([7], actorMembers), [7]],
+  ['an error', Object.assign(new Error('text'), actorMembers), 'text'],
+  ['an object', { ...snapshotMembers, at: 1n }, { ...snapshotMembers, at: '1' }],
+])('%s that imitates an actor or a snapshot is stored as data', async (_, item, shown) => {
+  const { service, get } = await start();
+  await service.send('a', { type: 'add', item });
+  expect((await get('/order?with=context')).body.actors[0].context.items).toEqual([shown]);
+});
+
+test('an event whose type is not a string cannot be forwarded to another actor', async () => {
+  const { service } = await start();
+  await expect(service.send('a', { type: 'forward', item: { type: 1n } })).rejects.toMatchObject({
+    reason: 'abort',
+  });
+  expect(await service.send('a', { type: 'add', item: 1 })).toMatchObject({ taken: true });
+});
+
+test('a response that cannot be encoded becomes an indefinite error', async () => {
+  const response = toHttpResponse({ type: 'send_ok', context: 1n as never }, true);
+  expect([response.status, await response.json()]).toMatchObject([500, { code: 13 }]);
+});
+
+const unreadable = { version: 1, status: 'active', value: 'cart', text: '["tea"' };
+
+test('a list includes the other actors if one cannot be read', async () => {
+  const snapshot = { status: 'active', value: 'cart', context: { item: 'tea' } };
+  const readable = { ...unreadable, text: JSON.stringify({ snapshot, timers: [] }) };
+  const actors = Object.entries({ a: unreadable, b: readable });
+  expect(await listActors(order, actors, { with: 'context' }, 0)).toMatchObject({
+    actors: [
+      { id: 'a', error: expect.any(String) },
+      { id: 'b', context: { item: 'tea' } },
+    ],
+  });
+  expect(await listActors(order, actors, { context: { item: 'tea' } }, 0)).toMatchObject({
+    actors: [{ id: 'b' }],
+  });
+});
+
+test('a history entry that cannot be encoded is skipped with a warning', async () => {
+  const log = jest.fn();
+  const history = new ActorHistoryStore(order, ['card'], { events: 5, bytes: 1e6 }, {
+    log,
+  } as never);
+  history.add(1, { id: 'a', actor: unreadable, happened: '{"events":[]}' });
+  expect(await history.of('a')).toEqual([]);
+  expect(log.mock.calls).toEqual([[expect.stringContaining('"a"'), 'warning']]);
+});
+
+test('a state that a request names does not enter the cache of states', async () => {
+  const nested = createMachine({
+    id: 'nested',
+    initial: 'a',
+    states: { a: { initial: 'b', states: { b: {} } } },
+  });
+  const { service, call } = await start(nested);
+  // The cache key of the real state value is this string.
+  expect((await call(post('watch', { id: 'x', state: '{"a":"b"}' }))).status).toBe(400);
+  expect(await service.start('x')).toMatchObject({ status: 'active' });
+});
+
+test("event types that a wildcard matches do not enter the caches of the application's machine", async () => {
+  const { service } = await start();
+  const next = jest.spyOn(StateNode.prototype as any, 'next');
+  await service.send('a', { type: 'note.1' });
+  expect((await service.history('a')).entries[0].transitions).toHaveLength(1);
+  expect(next.mock.contexts.length).toBeGreaterThan(0);
+  expect(next.mock.contexts.includes(order.root)).toBe(false);
+  await expect(service.send('a', { type: 'note.'.padEnd(1001, 'x') })).rejects.toMatchObject({
+    reason: 'malformed-request',
+  });
+});
+
+test('a packed error cannot register a long symbol', () => {
+  const countSymbols = (name: string) => {
+    const text = pack(Object.assign(new Error(), { [`maelstate.symbol:${name}`]: true }));
+    return Object.getOwnPropertySymbols(unpack(text)).length;
+  };
+  expect([countSymbols('brand'), countSymbols('x'.repeat(201))]).toEqual([1, 0]);
+});
+
+test.each(['maelstate.child', 'maelstate.delayed'])(
+  'the event property %s does not change the history',
+  async (marker) => {
+    const { service, get } = await start();
+    await service.send('a', { type: 'add', item: 'tea', [marker]: 'clerk' });
+    const [{ events, transitions }] = (await service.history('a')).entries;
+    expect(events.at(-1)).toEqual({ type: 'add', item: 'tea' });
+    expect(transitions).toHaveLength(1);
+    expect((await get('/a/history?as=test')).text).toContain('actors.send("a", {type:"add"');
+  },
+);
+
+test.each(['maelstate', 'xstate'])(
+  'the event type %s is accepted only if it is declared',
+  async (type) => {
+    const getStatus = async (descriptor: string) => {
+      const { call } = await start(
+        createMachine({ id: 'm', on: { [descriptor]: { actions: () => {} } } }),
+      );
+      return (await call({ method: 'POST', route: '/a', body: { type } })).status;
+    };
+    expect([await getStatus(`${type}.*`), await getStatus('*'), await getStatus(type)]).toEqual([
+      400, 400, 200,
+    ]);
+  },
+);
+
+test('a generated test masks the recorded values in a context, and no others', () => {
+  const recorded = ['GET /a failed. Cookie: 1', 'sent { card: "2" } twice'];
+  const mask = createOriginalMasker(
+    recorded.map((text) => maskText(text, ['card'])),
+    ['card'],
+  );
+  expect([`Sorry: ${recorded[0]}`, `${recorded[1]}!`, 'A fortune cookie: yes'].map(mask)).toEqual([
+    'Sorry: GET /a failed. Cookie: (hidden)',
+    'sent { card: "(hidden)" } twice!',
+    'A fortune cookie: yes',
+  ]);
+});
+
+// Quadratic work on these inputs would take far longer than the test's timeout.
+test('a test is generated for an actor with many strings that look masked', async () => {
+  const { service, get } = await start();
+  const item = Array.from({ length: 50_000 }, (_, index) => `${index}(hidden)`);
+  await service.send('a', { type: 'add', item });
+  expect((await get('/a/history?as=test')).text).toContain('"49999(hidden)"');
+});
+
+test('a long line with many credentials is masked', () => {
+  expect(maskText('cookie:{\\r\\n'.repeat(500_000))).toBe('cookie:(hidden)\\r\\n'.repeat(500_000));
+});
+
+test.each([
+  '?state=cart&state=paid',
+  '?context.a=1&context.a=2',
+  '?count=state&count=x',
+  '/a/history?since=1&since=2',
+])('a query parameter with different values is rejected: %s', async (route) => {
+  const { get } = await start();
+  expect((await get(`/order${route}`)).body).toMatchObject({
+    code: 12,
+    text: expect.stringContaining('repeated'),
+  });
+  expect((await get('/order?state=cart&state=cart')).status).toBe(200);
+});
+
+async function expectKeysToCountTowardLimit(options?: ServeOptions) {
+  const counter = createMachine({
+    id: 'counter',
+    initial: 'idle',
+    on: { touch: { actions: assign({}) } },
+    states: { idle: {}, other: { on: { ignored: 'idle' } } },
+  });
+  const { service, call, get } = await start(counter, { maxState: 1, ...options });
+  const [existing, missing] = ['a', 'b'].map((prefix) => prefix.padEnd(100_000, 'x'));
+  await service.start('short');
+  await service.send(existing, { type: 'touch' });
+  while ((await get('/counter?count=state')).status !== 200);
+  const retry = async (id: unknown, key: number) => {
+    const event = { type: 'ignored' };
+    return (await call(post('send', { id, event, key: `${key}`, repeated_after_ms: 1 }))).status;
+  };
+  let stored = 0;
+  while (stored < 40 && (await retry(missing, stored)) === 200) stored++;
+  expect(stored).toBeGreaterThan(0);
+  expect(stored).toBeLessThan(40);
+  expect([await retry(existing, 0), await retry('short', 0)]).toEqual([409, 200]);
+  await expect(service.send(existing, { type: 'touch' })).rejects.toMatchObject({
+    reason: 'abort',
+  });
+  await service.end(existing);
+  expect(await service.end(existing)).toEqual({ isGone: true });
+  await call(post('erase', {}));
+  // The size of the state is measured in the background.
+  while ((await call(post('start', { id: 'new' }))).status !== 200) await delay(50);
+}
+
+test('the keys of unhandled events count toward the state limit', () =>
+  expectKeysToCountTowardLimit());
+
+describeOnPostgres('on PostgreSQL', () => {
+  const postgres = usePostgres();
+
+  test('the keys of unhandled events count toward the state limit', () =>
+    expectKeysToCountTowardLimit({ postgres: postgres.server.getUrl() }));
+});
