@@ -186,7 +186,8 @@ describeOnPostgres('the PostgreSQL back end', () => {
     expect(await write(former, seq + 2, 'wrong owner')).toBe('fenced');
     expect(await write(current, seq, 'delayed duplicate')).toBe('fenced');
     expect(await former.renew(0)).toBeUndefined();
-    for (const _ of ['first', 'repeated']) expect(await current.settle(seq + 2)).toBe(seq + 4);
+    for (const _ of ['first', 'repeated'])
+      expect(await current.settle(seq + 2)).toEqual({ seq: seq + 4, hasCommitted: false });
     expect(await write(current, seq + 2, 'settled as lost')).toBe('fenced');
     expect(await server.query(`SELECT data FROM ${schema}.entries`)).toEqual([{ data: 'latest' }]);
   });

@@ -254,13 +254,12 @@ export class Committer<Write> {
   async #settle(): Promise<boolean> {
     for (const deadline = performance.now() + this.#lease.durationMs; ; await delay(RETRY_MS)) {
       const isLast = performance.now() > deadline;
-      const seq = await this.#lease.settle(this.seq).catch((error: Error) => error);
-      if (seq instanceof Error && !isLast) continue;
-      if (typeof seq !== 'number')
-        throw new RpcError('timeout', (seq ?? createTakeoverError()).message);
-      const hasCommitted = seq === this.seq + 3;
-      this.seq = seq;
-      return hasCommitted;
+      const result = await this.#lease.settle(this.seq).catch((error: Error) => error);
+      if (result instanceof Error && !isLast) continue;
+      if (!result || result instanceof Error)
+        throw new RpcError('timeout', (result ?? createTakeoverError()).message);
+      this.seq = result.seq;
+      return result.hasCommitted;
     }
   }
 }

@@ -154,15 +154,16 @@ export class Lease {
    * Fences a write at `seq` whose response was lost. Repeating this has no further effect. Because
    * it is a write, it also waits for synchronous replicas.
    *
-   * @returns `seq + 3` if the write committed, `seq + 2` if it didn't, or `undefined` if another process took over
+   * @returns the new sequence number and the write's outcome, or `undefined` if another process took over
    */
-  async settle(seq: number): Promise<number | undefined> {
+  async settle(seq: number): Promise<{ seq: number; hasCommitted: boolean } | undefined> {
     const row = await this.#query<{ seq: string }>(
       `UPDATE ${this.#machines} SET seq = CASE WHEN seq - $3 < 2 THEN seq + 2 ELSE seq END
        WHERE machine = $1 AND owner = $2 AND seq - $3 BETWEEN 0 AND 3 RETURNING seq, ${REQUIRE_FLUSH}`,
       seq,
     );
-    return row && Number(row.seq);
+    // The write adds 1 if it commits, and the fence adds 2.
+    return row && { seq: Number(row.seq), hasCommitted: Number(row.seq) === seq + 3 };
   }
 
   /**
