@@ -1,5 +1,6 @@
 import type { ActorHost } from '../../actors/host/actor-host.ts';
 import { forEachChunked } from '../../actors/queries/for-each-chunked.ts';
+import { WAKE_ON_TAKEOVER } from '../../actors/system/persisted-actor.ts';
 import {
   readShardNotes,
   registerMachineVersion,
@@ -103,7 +104,10 @@ export class Maintenance {
       await forEachChunked(page, ([id, actor]) => {
         usedCharts.add(actor.chart ?? 0).add((actor.before ?? actor).chart ?? 0);
         // The poller wakes the others.
-        if (getWakeTime(actor) !== 0 && storage.needsMigration(actor, owner.state.charts))
+        if (
+          getWakeTime(actor) !== WAKE_ON_TAKEOVER &&
+          storage.needsMigration(actor, owner.state.charts)
+        )
           outdated.push(id);
       });
       const wakeups = [];

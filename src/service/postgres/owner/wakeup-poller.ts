@@ -1,4 +1,5 @@
 import type { ActorHost } from '../../actors/host/actor-host.ts';
+import { WAKE_ON_TAKEOVER } from '../../actors/system/persisted-actor.ts';
 import { getWakeTime, scanWakeups } from '../tables/wakeup-table.ts';
 import type { OwnerAccess } from './owner-access.ts';
 
@@ -68,6 +69,6 @@ export class WakeupPoller {
     if (time !== getWakeTime(before)) return undefined;
     // An actor that cannot fire its timer is tried again by the next owner.
     const isStuck = time !== undefined && time < owner.now() - WAKEUP_HORIZON_MS;
-    return owner.submit({ wakeup: { id, time: isStuck ? 0 : time } });
+    return owner.submit({ wakeup: { id, time: isStuck ? WAKE_ON_TAKEOVER : time } });
   }
 }

@@ -1,5 +1,5 @@
 import { getDeletionTime } from '../../actors/host/persisted-change.ts';
-import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
+import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import type { ActorPage } from './actor-table.ts';
@@ -14,11 +14,11 @@ import type { Tables } from './schema.ts';
 
 const PAGE_SIZE = 500;
 
-/** Returns when a stored actor must run, or 0 if every new owner must run it once. */
+/** Returns when a stored actor must run, or `WAKE_ON_TAKEOVER` if every new owner must run it once. */
 export function getWakeTime(actor: PersistedActor | undefined): number | undefined {
-  if (actor?.status === 'active' && actor.waits !== undefined) return 0;
+  if (actor?.status === 'active' && actor.waits !== undefined) return WAKE_ON_TAKEOVER;
   const time = actor && (actor.dueAt ?? getDeletionTime(actor));
-  return Number.isFinite(time) ? Math.max(time as number, 0) : undefined;
+  return Number.isFinite(time) ? Math.max(time as number, WAKE_ON_TAKEOVER) : undefined;
 }
 
 /** Yields the actors that the owner with this token must run by a time, earliest first. */
