@@ -42,14 +42,22 @@ CREATE TABLE ${schema}.schema_additions (version int PRIMARY KEY);
 INSERT INTO ${schema}.schema_additions VALUES (1);`;
 
 /**
+ * Returns an SQL condition that holds if `write_changes` is missing, or refers to its tables by a
+ * former name of the schema. PostgreSQL stores a function's body as text, which a rename doesn't update.
+ */
+export const isWriteFunctionOutdated = (schema: string) => `NOT EXISTS (
+  SELECT FROM pg_proc WHERE pronamespace = to_regnamespace('${schema}') AND proname = 'write_changes'
+    AND strpos(prosrc, 'LOCK TABLE ${schema}.actors') > 0)`;
+
+/**
  * Returns the function that commits `RowChanges`. See `WriteResult` for its result.
  *
  * The server caches a function's plans, even behind PgBouncer. The function returns errors instead
  * of raising them, which keeps the statement, and the users' data in it, out of the server's log.
  * It updates the lease last, so that a write that waits for a lock never blocks a takeover.
  */
-const buildWriteFunction = (schema: string) => `
-CREATE FUNCTION ${schema}.write_changes(
+export const buildWriteFunction = (schema: string) => `
+CREATE OR REPLACE FUNCTION ${schema}.write_changes(
   p_machine text, p_lease text, p_owner text, p_seq bigint, p_lease_until timestamptz, p_clock float8,
   changes jsonb
 ) RETURNS text LANGUAGE plpgsql

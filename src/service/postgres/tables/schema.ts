@@ -1,7 +1,7 @@
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { DatabaseError, NO_PRIVILEGE, READ_ONLY } from '../connection/database-error.ts';
 import type { Database, Query } from '../connection/database.ts';
-import { buildAdditions } from './additions.ts';
+import { buildAdditions, buildWriteFunction, isWriteFunctionOutdated } from './additions.ts';
 
 const MIGRATION_TIMEOUT_MS = 60_000;
 
@@ -126,6 +126,7 @@ export async function prepareSchema({ control: query }: Database, schema: string
   await query(migrate, [], MIGRATION_TIMEOUT_MS);
   await checkSchemaVersion(query, schema);
   await applyAdditions(query, schema, server.role);
+  await repairWriteFunction(query, schema, server.role);
   // EXPLAIN checks privileges without running the statement.
   const checks = Object.entries(WRITTEN_COLUMNS).map(
     ([table, column]) => `
@@ -136,13 +137,19 @@ export async function prepareSchema({ control: query }: Database, schema: string
   await query(checks.join(''));
 }
 
+/** Runs PL/pgSQL statements if a condition holds. No other process changes the schema in between. */
+const runIf = (query: Query, condition: string, statements: string) =>
+  query(
+    `${LOCK_SCHEMA}; DO $$ BEGIN IF ${condition} THEN ${statements} END IF; END $$`,
+    [],
+    MIGRATION_TIMEOUT_MS,
+  );
+
 /** @throws UsageError with the SQL for an administrator, if the role cannot apply the additions */
 async function applyAdditions(query: Query, schema: string, role: string): Promise<void> {
   const additions = buildAdditions(schema);
   try {
-    const apply = `${LOCK_SCHEMA};
-      DO $$ BEGIN IF to_regclass('${schema}.schema_additions') IS NULL THEN ${additions} END IF; END $$`;
-    await query(apply, [], MIGRATION_TIMEOUT_MS);
+    await runIf(query, `to_regclass('${schema}.schema_additions') IS NULL`, additions);
   } catch (error) {
     if ((error as DatabaseError).code !== NO_PRIVILEGE) throw error;
     throw new UsageError(
@@ -151,6 +158,22 @@ async function applyAdditions(query: Query, schema: string, role: string): Promi
 BEGIN;${additions}
 GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA ${schema} TO ${role};
 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA ${schema} TO ${role};
+COMMIT;`,
+    );
+  }
+}
+
+/** @throws UsageError with the SQL for an administrator, if the role cannot replace the function */
+async function repairWriteFunction(query: Query, schema: string, role: string): Promise<void> {
+  const definition = buildWriteFunction(schema);
+  try {
+    await runIf(query, isWriteFunctionOutdated(schema), definition);
+  } catch (error) {
+    if ((error as DatabaseError).code !== NO_PRIVILEGE) throw error;
+    throw new UsageError(
+      `The PostgreSQL schema ${schema} was renamed, so its function write_changes must be replaced, but the role ${role} doesn't own that function or lacks CREATE on the schema. Have an administrator run this SQL, and then start again:
+
+BEGIN;${definition}
 COMMIT;`,
     );
   }

@@ -1,0 +1,40 @@
+import { expect, test } from '@jest/globals';
+import { account } from '../../support/postgres/account.ts';
+import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
+import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
+
+const deposit = { type: 'deposit' } as const;
+
+describeOnPostgres('the PostgreSQL schema', () => {
+  const postgres = usePostgres();
+  const { start, query } = postgres;
+
+  /** Starts a process, sends one deposit, and returns the balance. */
+  async function depositOnce(key: string, options = {}): Promise<number> {
+    const service = await start(account, options);
+    const { context } = await service.send('a', deposit, { key });
+    await service.close();
+    return context.balance;
+  }
+
+  test('can be renamed, also while another schema takes its former name', async () => {
+    await depositOnce('first');
+    const renamed = { postgresSchema: `${postgres.schema}_renamed` };
+    await query(`ALTER SCHEMA ${postgres.schema} RENAME TO ${renamed.postgresSchema}`);
+    expect(await depositOnce('second')).toBe(1);
+    expect(await depositOnce('second', renamed)).toBe(2);
+    expect(await depositOnce('third')).toBe(2);
+  });
+
+  test('works after a rename once an administrator has run the SQL that a limited role prints', async () => {
+    const { schema } = postgres;
+    await depositOnce('first', { postgresSchema: 'former' });
+    await query(`ALTER SCHEMA former RENAME TO ${schema};
+      CREATE ROLE limited LOGIN PASSWORD 'secret'; GRANT USAGE ON SCHEMA ${schema} TO limited;
+      GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA ${schema} TO limited`);
+    const options = { postgres: postgres.server.getUrl('limited:secret') };
+    const { message } = await start(account, options).catch((error) => error);
+    await query(message.slice(message.indexOf('BEGIN;')));
+    expect(await depositOnce('second', options)).toBe(2);
+  });
+});
