@@ -329,7 +329,10 @@ describeOnPostgres('the PostgreSQL back end', () => {
 
   test('creates the schema once for concurrent starts, and rejects a newer schema', async () => {
     await Promise.all([start(), start(), start()]);
-    expect(await server.query(`TABLE ${schema}.schema_versions`)).toEqual([{ version: 1 }]);
+    expect(await server.query(`TABLE ${schema}.schema_versions ORDER BY 1`)).toEqual([
+      { version: 0 },
+      { version: 1 },
+    ]);
     await server.query(`INSERT INTO ${schema}.schema_versions VALUES (2)`);
     await expect(start()).rejects.toThrow('Upgrade maelstate');
   });

@@ -1,7 +1,9 @@
+import { execFileSync, spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import { account } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
+import { getProgram } from '../../support/postgres/postgres-server.ts';
 
 const deposit = { type: 'deposit' } as const;
 
@@ -37,4 +39,26 @@ describeOnPostgres('the PostgreSQL schema', () => {
     await query(message.slice(message.indexOf('BEGIN;')));
     expect(await depositOnce('second', options)).toBe(2);
   });
+
+  test.each([
+    ['before', true],
+    ['after', false],
+  ])(
+    'has only the keys of a dump from %s the additions, once that is restored over it',
+    async (_, isOld) => {
+      const url = postgres.server.getUrl();
+      await depositOnce('first');
+      if (isOld) {
+        await query(`DROP TABLE @.wakeups, @.idempotency_keys, @.permits, @.schema_additions;
+        DROP FUNCTION @.write_changes; DELETE FROM @.schema_versions WHERE version = 0;
+        UPDATE @.machines SET header = header::jsonb - '{isIndexed,migratedTo}'::text[]`);
+      }
+      const input = execFileSync(getProgram('pg_dump'), [url, '-n', postgres.schema, '-Fc']);
+      expect(await depositOnce('second')).toBe(2);
+      // If the dump lacks tables, this reports errors for the schema itself and restores the rest.
+      spawnSync(getProgram('pg_restore'), ['-d', url, '--clean', '--if-exists'], { input });
+      expect(await depositOnce('first')).toBe(1);
+      expect(await depositOnce('second')).toBe(2);
+    },
+  );
 });

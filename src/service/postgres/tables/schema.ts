@@ -135,6 +135,32 @@ export async function prepareSchema({ control: query }: Database, schema: string
       EXPLAIN DELETE FROM ${schema}.${table};`,
   );
   await query(checks.join(''));
+  await discardStaleAdditions(query, schema);
+}
+
+/**
+ * Restoring a dump that predates the additions can replace the original tables and leave the added
+ * ones. Their idempotency keys would then acknowledge requests whose effects are gone.
+ *
+ * Additions 2 detects this with two rows: its own, and a row 0 in `schema_versions`, which such a
+ * restore removes. The owner rebuilds the added tables, as after an upgrade. If an owner has already
+ * done so, they also hold current rows, and stay.
+ */
+async function discardStaleAdditions(query: Query, schema: string): Promise<void> {
+  await runIf(
+    query,
+    `NOT EXISTS (SELECT FROM ${schema}.schema_versions WHERE version = 0)`,
+    `IF EXISTS (SELECT FROM ${schema}.schema_additions WHERE version = 2)
+       AND NOT EXISTS (SELECT FROM ${schema}.machines WHERE strpos(header, '"isIndexed":true') > 0)
+     THEN
+       DELETE FROM ${schema}.idempotency_keys; DELETE FROM ${schema}.wakeups; DELETE FROM ${schema}.permits;
+     END IF;
+     BEGIN
+       INSERT INTO ${schema}.schema_versions VALUES (0);
+       INSERT INTO ${schema}.schema_additions VALUES (2) ON CONFLICT DO NOTHING;
+     EXCEPTION WHEN insufficient_privilege THEN -- A role may have only read access to these two tables.
+     END;`,
+  );
 }
 
 /** Runs PL/pgSQL statements if a condition holds. No other process changes the schema in between. */
