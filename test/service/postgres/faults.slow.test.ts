@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import {
+  type Build,
   CURRENT_RELEASE,
   Deployment,
   POOL_SIZE,
@@ -21,14 +22,18 @@ import { isThorough, runs } from '../../support/runs.ts';
 
 /*
  * Environment variables change the run:
- * - SEED selects the order and the details of the faults. Timing still varies.
+ * - SEED selects the entry points, and the order and the details of the faults. Timing still varies.
+ * - ENTRY is the entry point of every variant: `cli`, `built`, or `url`.
  * - FAULTS is a comma-separated list of the faults to inject, and ROUNDS repeats them.
  * - PROCESSES is the number of processes, at least 2.
- * - SERVICE_OPTIONS holds additional options for `serve()` as JSON.
+ * - SERVICE_OPTIONS holds additional options for `serve()` as JSON. `run` gets them as flags.
  * - RELEASE is the directory of another built release to test.
  */
-const { SEED = '1', FAULTS, ROUNDS = runs(1, 2), PROCESSES } = process.env;
+const { SEED = '1', ENTRY, FAULTS, ROUNDS = runs(1, 2), PROCESSES } = process.env;
 const { SERVICE_OPTIONS = '{}', RELEASE = CURRENT_RELEASE } = process.env;
+
+/** Each seed gives every variant a different entry point. */
+const ENTRIES: Build['entry'][] = ['url', 'cli', 'built'];
 
 /** The documented number of connections per process and machine. */
 const MAX_CONNECTIONS = 4;
@@ -41,7 +46,7 @@ async function watchConnections(deployment: Deployment, usesPgBouncer: boolean, 
   const ended = new AbortController();
   deployment.cleanups.push(() => ended.abort());
   // PgBouncer keeps idle sessions that belong to no process.
-  const query = `SELECT state, wait_event, left(query, 60) AS query FROM pg_stat_activity
+  const query = `SELECT state, wait_event, right(query, 60) AS query FROM pg_stat_activity
     WHERE usename = 'app' AND backend_type = 'client backend' ${usesPgBouncer ? `AND state <> 'idle'` : ''}`;
   for (let streak = 0; !ended.signal.aborted; await delay(500)) {
     const sessions = await deployment.primary.query(query).catch(() => []);
@@ -63,14 +68,16 @@ interface Variant {
 }
 
 /**
- * The first two variants divide the faults, but both get the faults that leave a session waiting on
- * the server. A crash loop takes eight takeovers, which is too long for the smallest size.
+ * The first two variants divide the faults, but both get the faults that make a commit fail or
+ * hide its outcome. A crash loop takes eight takeovers, which is too long for the smallest size. An
+ * absent standby matters most with shards.
  */
 const selectHalf = (half: number) =>
   Object.keys(faults).filter(
     (name, index) =>
-      (name !== 'crashing promise' && (index + Number(SEED)) % 2 === half) ||
-      ['index build', 'cut before Sync'].includes(name),
+      (!['crashing promise', 'absent standby'].includes(name) &&
+        (index + Number(SEED)) % 2 === half) ||
+      ['index build', 'cut before Sync', 'lost commit response'].includes(name),
   );
 
 const variants: Variant[] = [
@@ -87,7 +94,14 @@ const variants: Variant[] = [
     processes: 3,
     usesPgBouncer: false,
     options: { shards: 4 },
-    fewFaults: ['rolling deployment', 'kill', 'pause', 'index build'],
+    fewFaults: [
+      'rolling deployment',
+      'kill',
+      'pause',
+      'index build',
+      'lost commit response',
+      'absent standby',
+    ],
   },
 ].filter(({ usesPgBouncer }) => isPgBouncerInstalled || !usesPgBouncer);
 
@@ -118,9 +132,13 @@ async function expectRecovery(scene: Scene, hasShards: boolean): Promise<void> {
 }
 
 /** Injects a fault and checks the recovery. */
-async function inject(scene: Scene, { entry, run }: Fault, hasShards: boolean): Promise<void> {
+async function inject(
+  scene: Scene,
+  { entry, run }: Required<Fault>,
+  hasShards: boolean,
+): Promise<void> {
   const { deployment } = scene;
-  if (entry && deployment.processes.some(({ build }) => build.entry !== entry)) {
+  if (deployment.processes.some(({ build }) => build.entry !== entry)) {
     await deployment.roll({ entry });
     await expectRecovery(scene, hasShards);
   }
@@ -139,8 +157,10 @@ async function runFaults(deployment: Deployment, variant: Variant): Promise<void
   const seed = 3 * Number(SEED) + variants.indexOf(variant);
   const serviceOptions = { ...options, ...JSON.parse(SERVICE_OPTIONS) };
   const hasShards = serviceOptions.shards > 1;
+  const drawn = ENTRIES[(Number(SEED) + variants.indexOf(variant)) % ENTRIES.length];
+  const entry = (ENTRY ?? drawn) as Build['entry'];
   await deployment.start(
-    { release: RELEASE, version: 1, entry: 'url' },
+    { release: RELEASE, version: 1, entry },
     { processes: Number(PROCESSES ?? processes), usesPgBouncer, serviceOptions },
   );
   await deployment.primary.query(INSTALL_DISK);
@@ -158,11 +178,12 @@ async function runFaults(deployment: Deployment, variant: Variant): Promise<void
       const fault = faults[name];
       if (!fault) throw new Error(`Unknown fault "${name}". Valid: ${Object.keys(faults).join()}`);
       deployment.note(`FAULT: ${name}`);
-      await inject(scene, fault, hasShards);
+      await inject(scene, { entry, ...fault }, hasShards);
       expect(excessConnections).toEqual([]);
     }
   }
   await workload.expectBalances();
+  await workload.expectBoundedBookkeeping();
   expect(new Set(deployment.getJobStarts(WITNESS)).size).toBe(1);
 }
 

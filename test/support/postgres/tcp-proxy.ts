@@ -47,6 +47,15 @@ export class TcpProxy {
     return new Promise((onCut) => (this.#cut = { marker, onCut }));
   }
 
+  /** Undoes `cutBeforeSync`, and returns whether the proxy had gone silent. */
+  reconnect(): boolean {
+    const wasSilent = this.#isSilent;
+    if (wasSilent) this.reset();
+    this.#cut = undefined;
+    this.#isSilent = false;
+    return wasSilent;
+  }
+
   stop(): void {
     this.#server.close();
     this.reset();

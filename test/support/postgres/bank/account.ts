@@ -30,7 +30,9 @@ export const jobs: Record<string, () => unknown> = {
 
 export default setup({
   types: {
-    context: {} as { balance: number; deposits: number; ticks: number; note: unknown },
+    context: {} as Record<'balance' | 'deposits' | 'transfers' | 'ticks', number> & {
+      note: unknown;
+    },
     events: {} as
       | { type: 'deposit'; dollars: number }
       | { type: 'transfer'; dollars: number; to: string }
@@ -46,11 +48,12 @@ export default setup({
       signal.addEventListener('abort', () => report('aborted'));
       return jobs[input.job]?.();
     }),
+    pause: fromPromise(() => new Promise((resolve) => setTimeout(resolve, 150))),
   },
 }).createMachine({
   id: 'account',
   version: String(VERSION),
-  context: { balance: 0, deposits: 0, ticks: 0, note: '' },
+  context: { balance: 0, deposits: 0, transfers: 0, ticks: 0, note: '' },
   initial: 'idle',
   on: {
     deposit: {
@@ -63,6 +66,7 @@ export default setup({
       actions: [
         assign({
           balance: ({ context, event }) => context.balance - event.dollars * UNITS_PER_DOLLAR,
+          transfers: ({ context }) => context.transfers + 1,
         }),
         sendTo(
           ({ event }) => ({ machine: 'account', id: event.to }) as unknown as AnyActorRef,
@@ -81,11 +85,13 @@ export default setup({
         onDone: { target: 'idle', actions: assign({ note: ({ event }) => event.output ?? '' }) },
       },
     },
-    ticking: {
-      after: {
-        250: {
+    // A timer and a promise alternate. If either result is lost or becomes an error, the ticks stop.
+    ticking: { after: { 150: 'pausing' } },
+    pausing: {
+      invoke: {
+        src: 'pause',
+        onDone: {
           target: 'ticking',
-          reenter: true,
           actions: assign({ ticks: ({ context }) => context.ticks + 1 }),
         },
       },

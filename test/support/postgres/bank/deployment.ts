@@ -1,9 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { findFreePort } from '../../free-port.ts';
 import { startPgBouncer } from '../pgbouncer.ts';
 import { PostgresServer } from '../postgres-server.ts';
@@ -34,8 +35,11 @@ export interface Build {
   version: number;
   /** Whether the machine's `migrate` hook also converts actors of later versions. */
   convertsBack?: boolean;
-  /** `maelstate run`, `serve()` with a URL, or `serve()` with the application's pool. */
-  entry: 'cli' | 'url' | 'pool';
+  /**
+   * `maelstate run` with the source module (`cli`) or with the output of `maelstate build` (`built`),
+   * or `serve()` with a URL or with the application's pool.
+   */
+  entry: 'cli' | 'built' | 'url' | 'pool';
 }
 
 export const POOL_SIZE = 8;
@@ -67,6 +71,8 @@ export class Deployment {
   readonly cleanups: (() => unknown)[] = [];
   readonly #everyProcess: ServiceProcess[] = [];
   readonly #projects = new Map<string, string>();
+  /** The file that each release has built. */
+  readonly #builtFiles = new Map<string, Promise<string>>();
   #databasePort = 0;
   #serviceOptions: object = {};
   #hasStopped = false;
@@ -101,13 +107,10 @@ export class Deployment {
 
   /** Starts a process without waiting for it. */
   async launch(port: number, build: Build): Promise<ServiceProcess> {
+    const args = await this.#getArguments(port, build);
     const network = await TcpProxy.start(this.#databasePort);
     this.cleanups.push(() => network.stop());
     if (this.#hasStopped) throw (network.stop(), new Error('The deployment has stopped'));
-    const args =
-      build.entry === 'cli'
-        ? [join(build.release, 'bin/lab'), 'run', 'account.ts', '--port', String(port)]
-        : ['--import', 'maelstate/typescript', 'app.ts'];
     const child = spawn(process.execPath, args, {
       cwd: this.getProject(build.release),
       env: {
@@ -218,6 +221,25 @@ export class Deployment {
       copyFileSync(join(import.meta.dirname, name), join(project, name));
     writeFileSync(join(project, 'package.json'), '{"type":"module"}');
     return project;
+  }
+
+  async #getArguments(port: number, { release, entry }: Build): Promise<string[]> {
+    if (entry === 'url' || entry === 'pool') return ['--import', 'maelstate/typescript', 'app.ts'];
+    const file = entry === 'built' ? await this.#buildFile(release) : 'account.ts';
+    const flags = Object.entries({ port, ...this.#serviceOptions }).map(
+      ([name, value]) => `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}=${value}`,
+    );
+    return [join(release, 'bin/lab'), 'run', file, ...flags];
+  }
+
+  #buildFile(release: string): Promise<string> {
+    const cwd = this.getProject(release);
+    const args = [join(release, 'bin/lab'), 'build', 'account.ts', '--output', 'built'];
+    const file =
+      this.#builtFiles.get(release) ??
+      promisify(execFile)(process.execPath, args, { cwd }).then(() => join(cwd, 'built'));
+    this.#builtFiles.set(release, file);
+    return file;
   }
 }
 

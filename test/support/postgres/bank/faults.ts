@@ -8,7 +8,7 @@ import {
   type ServiceProcess,
   waitUntil,
 } from './deployment.ts';
-import { type Picker, WITNESS, type Workload } from './workload.ts';
+import { type Picker, UNKNOWN_STATUSES, WITNESS, type Workload } from './workload.ts';
 
 /** The most starts that a promise may get if it kills its process each time. */
 const MAX_INTERRUPTIONS = 10;
@@ -21,7 +21,7 @@ export interface Scene {
 }
 
 export interface Fault {
-  /** How the processes must connect to the database. By default, they stay as they are. */
+  /** The entry point that the fault needs. By default, it is the one that the run has drawn. */
   entry?: Build['entry'];
   /** Causes the fault, checks what must hold during it, and removes the cause. Returns how often a healthy promise may have restarted. */
   run(scene: Scene): Promise<number>;
@@ -153,6 +153,7 @@ export const faults: Record<string, Fault> = {
       const { deployment, workload } = scene;
       const owner = await findOwner(scene);
       const { version } = owner.build;
+      workload.mayReject = true;
       const standbys = deployment.processes.filter((one) => one !== owner);
       await deployment.roll({ version: version + 1 }, standbys);
       await deployment.kill(owner, 'SIGTERM');
@@ -170,6 +171,7 @@ export const faults: Record<string, Fault> = {
       });
       for (const { port, build } of upgraded) await deployment.launch(port, build);
       await deployment.replace(old, { version: version + 1 });
+      workload.mayReject = false;
       return 3;
     },
   },
@@ -209,7 +211,6 @@ export const faults: Record<string, Fault> = {
     },
   },
   'blocking step': {
-    entry: 'url',
     async run(scene) {
       const id = await startJob(scene, 'block');
       await waitForActor(scene, id, 'value', 'idle');
@@ -270,6 +271,42 @@ export const faults: Record<string, Fault> = {
       await workload.expectProgress();
       owner.network.reset();
       await deployment.launch(owner.port, owner.build);
+      return 1;
+    },
+  },
+  'lost commit response': {
+    async run({ deployment, pick }) {
+      const networks = deployment.processes.map(({ network }) => network);
+      let cutCount = 0;
+      // The commit stores nothing if another request in its batch has a duplicate key.
+      const loseResponse = async () => {
+        const id = `lost-${randomUUID()}`;
+        // Any process can own the new actor, and only its commit contains the context.
+        for (const network of networks) void network.cutBeforeSync(`"ticks":0,"note":"${id}"`);
+        const [target, event] = [pick(deployment.processes), { type: 'annotate', note: id }];
+        const options = { key: pick(['', id]), timeoutMs: 30_000 };
+        const response = await deployment.request(target, 'POST', `/account/${id}`, event, options);
+        cutCount += networks.filter((network) => network.reconnect()).length;
+        const stored = `SELECT FROM maelstate.actors WHERE id = $1`;
+        const isStored = (await deployment.primary.query(stored, [id])).length > 0;
+        if (![isStored ? 200 : 503, ...UNKNOWN_STATUSES].includes(response.status))
+          throw new Error(`Wrong response: ${JSON.stringify({ isStored, ...response })}`);
+        return isStored;
+      };
+      await waitUntil('an event is committed without a response', loseResponse, 120_000);
+      expect(cutCount).toBeGreaterThan(0);
+      return cutCount;
+    },
+  },
+  'absent standby': {
+    async run(scene) {
+      const { deployment } = scene;
+      await deployment.primary.configure('synchronous_standby_names', 'absent');
+      await expectReadiness(scene, false);
+      await delay(15_000); // Several statements time out, and the test counts the sessions.
+      const waiting = `SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'`;
+      expect(await deployment.primary.query(waiting)).not.toEqual([]);
+      await deployment.primary.configure('synchronous_standby_names', '');
       return 1;
     },
   },

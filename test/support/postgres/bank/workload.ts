@@ -2,10 +2,13 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { draw, seeded } from 'maelstate';
-import { type Deployment, type ServiceProcess, waitUntil } from './deployment.ts';
+import { type Deployment, type HttpResult, type ServiceProcess, waitUntil } from './deployment.ts';
 
 const ACCOUNTS = ['ann', 'bob', 'cy', 'di'];
 const PAUSE_MS = 100;
+
+/** Every other error status guarantees that the request had no effect. 0 stands for no response. */
+export const UNKNOWN_STATUSES = [0, 500, 504];
 
 /** The actor whose promise never settles. Its starts show how often healthy promises are restarted. */
 export const WITNESS = 'witness';
@@ -24,6 +27,8 @@ export function createPicker(seed: number): Picker {
 
 /** Clients that transfer money through random processes. The ledger counts only what the clients were told. */
 export class Workload {
+  /** Whether a process may run a machine version that rejects the clients' events. */
+  mayReject = false;
   readonly #deployment: Deployment;
   readonly #pick: Picker;
   readonly #balances = new Map(ACCOUNTS.map((id) => [id, 0]));
@@ -31,7 +36,8 @@ export class Workload {
   readonly #transfers = new Map(ACCOUNTS.map((id) => [id, 0]));
   /** Deposits without an idempotency key, which are never retried. */
   readonly #unkeyed = { acknowledged: 0, unknown: 0 };
-  readonly #staleReads: object[] = [];
+  /** The responses that contradict the stored result or the manual. */
+  readonly #wrongResponses: object[] = [];
   #clients: Promise<void>[] = [];
   #isLoading = false;
   #isAbandoned = false;
@@ -94,6 +100,7 @@ export class Workload {
     const hasAdvanced = (id: string) =>
       Number(this.#transfers.get(id)) > Number(before.get(id)) + 1;
     await waitUntil('every client completes a transfer', () => ACCOUNTS.every(hasAdvanced));
+    assert.deepEqual(this.#wrongResponses, []);
     const { transferCount } = this;
     const startedAt = new Date().toJSON();
     const { ticks } = await this.#readTotals();
@@ -110,6 +117,7 @@ export class Workload {
   /** Stops the clients, and checks that every account holds exactly the money in the ledger. */
   async expectBalances(): Promise<void> {
     await this.pause();
+    assert.deepEqual(this.#wrongResponses, []);
     await waitUntil('all transfers arrive', async () => {
       return (await this.#readTotals()).deposits >= this.transferCount;
     });
@@ -120,13 +128,27 @@ export class Workload {
     for (const id of ACCOUNTS) balances.set(id, await getDollars(id));
     assert.deepEqual(balances, this.#balances);
     assert.equal((await this.#readTotals()).deposits, this.transferCount);
-    assert.deepEqual(this.#staleReads, []);
     const { acknowledged, unknown } = this.#unkeyed;
     const surplus = (await getDollars('unkeyed')) - acknowledged;
     assert.ok(
       surplus >= 0 && surplus <= unknown,
       `${surplus} of ${unknown} unknown deposits applied`,
     );
+  }
+
+  /** Checks that what the service stores about deliveries doesn't grow with their number. Call it after `expectBalances`. */
+  async expectBoundedBookkeeping(): Promise<void> {
+    const readEntries = async (map: string) => {
+      const query = `SELECT data::json->2 AS value FROM maelstate.entries WHERE starts_with(data, $1)`;
+      const rows = await this.#deployment.primary.query(query, [`["${map}",`]);
+      return rows.map(({ value }) => value);
+    };
+    await waitUntil('the outbox is empty', async () => (await readEntries('sent')).length === 0);
+    const streams = await readEntries('arrived');
+    assert.notEqual(streams.length, 0);
+    // Only the commits that were in progress when an owner stopped can leave gaps.
+    const fragmented = streams.filter(({ numbers }) => numbers.length > ACCOUNTS.length);
+    assert.deepEqual(fragmented, []);
   }
 
   /** Reads the table, because a request for an actor would fire its overdue timers. */
@@ -139,28 +161,47 @@ export class Workload {
     return totals as { deposits: number; ticks: number };
   }
 
+  /**
+   * Makes one transfer. The client gives up if its first attempt gets a definite error, so that no
+   * retry can hide a transfer that was stored anyway.
+   */
   async #transfer(from: string): Promise<void> {
     const to = this.#pick(ACCOUNTS.filter((id) => id !== from));
     const dollars = this.#pick([1, 7, 50]);
     const event = { type: 'transfer', to, dollars };
     const key = randomUUID();
-    while ((await this.#request('POST', from, event, key)).status !== 200) {
+    const submit = () => this.#submit(from, event, key);
+    let response = await submit();
+    if (![200, ...UNKNOWN_STATUSES].includes(response.status)) return;
+    for (; response.status !== 200; response = await submit()) {
       if (this.#isAbandoned) return;
       await delay(PAUSE_MS);
     }
+    const expected = Number(this.#transfers.get(from)) + 1;
+    if (response.body.context.transfers !== expected)
+      this.#wrongResponses.push({ from, expected, stored: response.body.context.transfers });
     this.#balances.set(from, Number(this.#balances.get(from)) - dollars);
     this.#balances.set(to, Number(this.#balances.get(to)) + dollars);
-    this.#transfers.set(from, Number(this.#transfers.get(from)) + 1);
+    this.#transfers.set(from, expected);
+    if (this.#pick([true, false])) await submit(); // A queue can deliver a message twice.
   }
 
   async #depositOnce(): Promise<void> {
-    const { status } = await this.#request('POST', 'unkeyed', { type: 'deposit', dollars: 1 });
-    // Every other status guarantees that the event was not applied.
-    if ([0, 500, 504].includes(status)) this.#unkeyed.unknown++;
+    const { status } = await this.#submit('unkeyed', { type: 'deposit', dollars: 1 });
+    if (UNKNOWN_STATUSES.includes(status)) this.#unkeyed.unknown++;
     if (status !== 200) return;
     const expected = ++this.#unkeyed.acknowledged;
     const deposits = (await this.#request('GET', 'unkeyed')).body?.context?.deposits;
-    if (deposits < expected) this.#staleReads.push({ expected, deposits });
+    if (deposits < expected) this.#wrongResponses.push({ expected, deposits });
+  }
+
+  /** Sends a valid event once. No fault of the database justifies a response that blames the event. */
+  async #submit(id: string, event: object, key?: string): Promise<HttpResult> {
+    const { mayReject } = this;
+    const response = await this.#request('POST', id, event, key);
+    const isRejected = ![200, 503, ...UNKNOWN_STATUSES].includes(response.status);
+    if (isRejected && !mayReject && !this.mayReject) this.#wrongResponses.push({ id, ...response });
+    return response;
   }
 
   #request(method: string, id: string, event?: object, key = '') {
