@@ -7,6 +7,7 @@ import type { Body } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import type { ActorProgram } from '../actors/actor-storage.ts';
 import { describeShards, getShardMetrics } from './node-status.ts';
+import { SharedScans } from './owner/shared-scans.ts';
 import { errorBody, Peers } from './peers.ts';
 import { Shard, type ShardOptions } from './shard.ts';
 import type { DefinitionRegistry } from './shards/definitions.ts';
@@ -62,6 +63,7 @@ export class PostgresNode {
       limits: this.#permits,
       definitions,
     };
+    const scans = new SharedScans();
     this.#shards = listShards(tables, shardCount).map(
       (shardTables) =>
         new Shard({
@@ -70,6 +72,7 @@ export class PostgresNode {
           cacheBytes: cacheBytes / (shardCount ?? 1),
           storage: program.actorStorage,
           peers,
+          scans,
           getForwardingProblem: (owner) => this.#leaseProblem ?? peers.getProblem(owner),
           shared,
         }),

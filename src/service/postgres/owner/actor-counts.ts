@@ -1,16 +1,13 @@
 import { toCanonicalJson } from '../../../node/wire/canonical-json.ts';
 import type { ActorGroup } from '../../actors/queries/count-actors.ts';
-import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
-import { summarizeActors } from '../tables/actor-table.ts';
+import type { ActorSummary } from '../tables/actor-table.ts';
 import { getStoredStatus } from '../tables/rows.ts';
-import type { Tables } from '../tables/schema.ts';
 import type { StoredRow } from './actor-cache.ts';
 
-type Group = Pick<PersistedActor, 'status' | 'value'> & { count: number; bytes: number };
+type Group = ActorSummary['groups'][number];
 
 /** Counts the stored actors with one scan of the table, and then follows the owner's commits. */
 export class ActorCounts {
-  readonly #tables: Tables;
   readonly #groups = new Map<string, Group>();
   /** The actors that have running promises. Every new owner writes all of them. */
   readonly #running = new Map<string, ActorGroup>();
@@ -19,10 +16,6 @@ export class ActorCounts {
   /** The last write that the scan saw. */
   #scannedSeq = Infinity;
   #bytes = 0;
-
-  constructor(tables: Tables) {
-    this.#tables = tables;
-  }
 
   /** The total size of the actors, or `undefined` until the scan has finished. */
   get bytes(): number | undefined {
@@ -33,10 +26,11 @@ export class ActorCounts {
     return [...this.#groups.values(), ...this.#running.values()];
   }
 
-  async scan(): Promise<void> {
+  /** @param summarize must read the table after it is called */
+  async scan(summarize: () => Promise<ActorSummary>): Promise<void> {
     const pending: [number, Group][] = (this.#pending = []);
     try {
-      const { seq, groups } = await summarizeActors(this.#tables);
+      const { seq, groups } = await summarize();
       this.#scannedSeq = seq;
       for (const group of groups) this.#add(group);
       for (const [changedAt, change] of pending) if (changedAt > seq) this.#add(change);

@@ -6,21 +6,22 @@ const MAX_BATCH_SIZE = 200;
 /**
  * Returns a function that combines concurrent lookups into one read. Each lookup gets the result of
  * a read that started after the lookup.
+ *
+ * @param waitForMore resolves when the read may start
  */
-export function createBatchReader<Result>(
-  read: (keys: string[]) => Promise<Result>,
-): (key?: string) => Promise<Result> {
-  let open: { keys: Set<string>; result: Promise<Result> } | undefined;
+export function createBatchReader<Key = void, Result = void>(
+  read: (keys: [Key, ...Key[]]) => Promise<Result>,
+  waitForMore: () => Promise<unknown> = () => nextTurn(),
+): (key: Key) => Promise<Result> {
+  let open: { keys: Set<Key>; result: Promise<Result> } | undefined;
   let previous: Promise<unknown> = Promise.resolve();
-  return (key = '') => {
+  return (key) => {
     if (!open || open.keys.size >= MAX_BATCH_SIZE) {
-      const keys = new Set<string>();
-      const result = previous
-        .then(() => nextTurn())
-        .then(() => {
-          if (open?.keys === keys) open = undefined;
-          return read([...keys]);
-        });
+      const keys = new Set<Key>();
+      const result = previous.then(waitForMore).then(() => {
+        if (open?.keys === keys) open = undefined;
+        return read([...keys] as [Key]);
+      });
       previous = result.then(
         () => {},
         () => {},

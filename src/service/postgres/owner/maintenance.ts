@@ -6,13 +6,11 @@ import {
   registerMachineVersion,
   registerSharedVersion,
 } from '../shards/shared-header.ts';
-import { scanActors } from '../tables/actor-table.ts';
-import { TRIMMED_FRACTION, trimHistory } from '../tables/history-table.ts';
 import { eraseKeys, expireKeys, importKeys } from '../tables/key-table.ts';
-import type { RowChanges } from '../tables/rows.ts';
 import { addWakeups, getWakeTime } from '../tables/wakeup-table.ts';
 import { sleep } from './keep-lease.ts';
 import type { OwnerAccess } from './owner-access.ts';
+import type { SharedScans } from './shared-scans.ts';
 import { WAKEUP_POLL_MS, WakeupPoller } from './wakeup-poller.ts';
 
 /** How often the owner checks for keys to erase and history to trim, and retries a failed task. */
@@ -26,24 +24,26 @@ export class Maintenance {
   /** Resolves when the actors have been counted. */
   readonly counted: Promise<void>;
   readonly #owner: OwnerAccess;
+  readonly #scans: SharedScans;
   readonly #wakeups: WakeupPoller;
   readonly #keysImported: Promise<void>;
-  /** How many bytes of history can be written before the next trim. The limits may have changed, so it starts at 0. */
-  #historyHeadroom = 0;
 
-  constructor(owner: OwnerAccess, host: ActorHost) {
+  constructor(owner: OwnerAccess, host: ActorHost, scans: SharedScans) {
     const { tables, storage } = owner.options;
     this.#owner = owner;
+    this.#scans = scans;
     this.#wakeups = new WakeupPoller(owner, host);
     const { store, notes } = owner.owned;
-    this.counted = this.#run('count the actors', () => owner.counts.scan());
+    this.counted = this.#run('count the actors', () =>
+      owner.counts.scan(() => scans.countActors(tables)),
+    );
     this.#keysImported = this.#run('copy the idempotency keys', async () => {
       if (notes.isIndexed || tables.shard) return;
       await this.#drain(importKeys(tables, store.erasure?.keys ?? {}, owner.now()));
     });
     void this.#run('check the stored actors', () => this.#checkActors());
     void this.#run('read the timers', () => this.#drain(this.#wakeups.poll()), WAKEUP_POLL_MS);
-    void this.#run('trim the history', () => this.#trimHistory(), CHECK_INTERVAL_MS);
+    void this.#run('trim the history', () => scans.trimHistory(owner), CHECK_INTERVAL_MS);
     void this.#run('erase idempotency keys', () => this.#eraseKeys(), CHECK_INTERVAL_MS);
     if (tables.shard && storage.maxStateLength < Infinity)
       void this.#run(
@@ -53,11 +53,6 @@ export class Maintenance {
       );
     if (tables.shard?.index) return;
     void this.#run('delete expired keys', () => this.#expireKeys(), KEY_EXPIRY_INTERVAL_MS);
-  }
-
-  /** Records the history entries of a commit. */
-  addHistory(rows: RowChanges['history'] = []): void {
-    for (const [, , data] of rows) this.#historyHeadroom -= Buffer.byteLength(data);
   }
 
   /** Deletes the idempotency keys of all deleted actors. */
@@ -97,7 +92,7 @@ export class Maintenance {
     const { isIndexed, migratedTo } = owner.owned.notes;
     if (isIndexed && migratedTo === storage.migrationKey) return;
     const usedCharts = new Set<number>();
-    for await (const page of scanActors(tables, undefined, { isOwnShard: true })) {
+    await this.#scans.visitActors(tables, async (page) => {
       owner.signal.throwIfAborted();
       if (!isIndexed) await addWakeups(tables, page);
       const outdated: string[] = [];
@@ -113,7 +108,7 @@ export class Maintenance {
       const wakeups = [];
       for (const id of outdated) wakeups.push((await this.#wakeups.start(id)).woken);
       if ((await Promise.all(wakeups)).includes(false)) throw new Error('A write failed');
-    }
+    });
     await this.#keysImported;
     const notes = {
       isIndexed: true,
@@ -137,17 +132,6 @@ export class Maintenance {
       (_, index) => index !== tables.shard?.index,
     );
     owner.otherShardsLength = others.reduce((sum, notes) => sum + (notes.length ?? 0), 0);
-  }
-
-  async #trimHistory(): Promise<void> {
-    if (this.#historyHeadroom > 0) return;
-    const { tables, storage } = this.#owner.options;
-    const { bytes } = storage.history;
-    const headroomBefore = this.#historyHeadroom;
-    const remaining = await trimHistory(tables, storage.history);
-    // The minimum keeps a history that stays just below its limit from being scanned constantly.
-    const headroom = Math.max(bytes - remaining, (bytes * (1 - TRIMMED_FRACTION)) / 4);
-    this.#historyHeadroom += headroom / (tables.shard?.count ?? 1) - headroomBefore;
   }
 
   async #eraseKeys(): Promise<void> {

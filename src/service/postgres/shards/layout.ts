@@ -1,7 +1,7 @@
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { getSlot, SLOT_COUNT } from '../../actors/messaging/slot.ts';
 import { toRowKey } from '../tables/rows.ts';
-import type { Tables } from '../tables/schema.ts';
+import type { ShardTables, Tables } from '../tables/schema.ts';
 
 /*
  * Each shard has a row in `machines`, named `MACHINE#INDEX`, with its own lease and header. Its rows
@@ -20,13 +20,20 @@ export const getShardIndex = (id: string, count: number) => getSlot(toRowKey(id)
 export const toShardIndexSql = (count: number) =>
   `get_byte(sha256(convert_to(id, 'UTF8')), 0) % ${SLOT_COUNT} % ${count}`;
 
+/** Returns an SQL condition that selects the rows of these shards by their `id` column. No index serves it. */
+export function selectShards(shards: ShardTables): string {
+  const count = shards[0].shard?.count ?? 1;
+  const indexes = new Set(shards.map(({ shard }) => shard?.index));
+  return indexes.size === count ? 'true' : `${toShardIndexSql(count)} IN (${[...indexes].join()})`;
+}
+
 /** Returns the tables as each shard sees them. Without a count, the machine is its only shard. */
 export function listShards(tables: Tables, count: number | undefined): Tables[] {
   if (count === undefined) return [tables];
   return Array.from({ length: count }, (_, index) => ({
     ...tables,
     leaseName: `${getShardPrefix(tables.machine)}${index}`,
-    shard: { index, count, condition: `${toShardIndexSql(count)} = ${index}` },
+    shard: { index, count },
   }));
 }
 

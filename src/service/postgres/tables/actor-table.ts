@@ -1,11 +1,10 @@
 import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
-import type { ActorGroup } from '../../actors/queries/count-actors.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER, type SqlValue } from '../connection/statement.ts';
-import { listShards } from '../shards/layout.ts';
+import { listShards, selectShards, toShardIndexSql } from '../shards/layout.ts';
 import { parseData, toJsonb, toRowKey } from './rows.ts';
-import type { Tables } from './schema.ts';
+import type { ShardTables, Tables } from './schema.ts';
 
 /** A page ends after this many actors or bytes. */
 const PAGE_SIZE = 500;
@@ -33,13 +32,13 @@ export async function readActors({ database, schema, machine }: Tables, ids: rea
 export async function* scanActors(
   tables: Tables,
   after?: string,
-  conditions: ActorConditions & { isOwnShard?: true } = {},
+  conditions: ActorConditions & { shards?: ShardTables } = {},
   pageSize = PAGE_SIZE,
 ): AsyncGenerator<ActorPage> {
   const { database, schema, machine } = tables;
   const values: SqlValue[] = [machine, after === undefined ? '' : toRowKey(after)];
   const filter = buildFilter(tables, conditions, (value) => `$${values.push(value)}`);
-  const scope = (conditions.isOwnShard && tables.shard?.condition) ?? 'true';
+  const scope = conditions.shards ? selectShards(conditions.shards) : 'true';
   for (;;) {
     const rows = await database.scan<{ id: string; data: string; found: number }>(
       `${filter === 'true' ? IN_INDEX_ORDER : ''} SELECT id, data, found FROM (
@@ -93,20 +92,40 @@ function buildFilter(
   return parts.join(' AND ');
 }
 
-/** Counts a shard's actors by status and state. `seq` identifies the last write that the counts include. */
-export async function summarizeActors({ database, schema, machine, leaseName, shard }: Tables) {
-  const rows = await database.scan<Record<'seq' | 'status' | 'value' | 'count' | 'bytes', string>>(
-    `SELECT seq, status, value::text, count, bytes FROM ${schema}.machines LEFT JOIN (
-       SELECT status, value, count(*), sum(octet_length(data)) AS bytes
-       FROM ${schema}.actors WHERE machine = $1 AND ${shard?.condition ?? 'true'} GROUP BY status, value
-     ) AS groups ON true WHERE machine = $2`,
-    [machine, leaseName],
+/** The actors of one shard by status and state. `seq` identifies the last write that the counts include. */
+export interface ActorSummary {
+  seq: number;
+  groups: (Pick<PersistedActor, 'status' | 'value'> & { count: number; bytes: number })[];
+}
+
+/** Counts the actors of several shards in one scan. Returns the counts by lease name. */
+export async function summarizeActors(shards: ShardTables): Promise<Map<string, ActorSummary>> {
+  const [{ database, schema, machine, shard }] = shards;
+  const indexes = new Map(shards.map((tables) => [tables.leaseName, tables.shard?.index ?? 0]));
+  type Row = Record<'name' | 'seq' | 'status' | 'value' | 'count' | 'bytes', string>;
+  const rows = await database.scan<Row>(
+    `WITH groups AS MATERIALIZED (
+       SELECT ${shard ? toShardIndexSql(shard.count) : '0'} AS index, status, value,
+         count(*), sum(octet_length(data)) AS bytes
+       FROM ${schema}.actors WHERE machine = $1 GROUP BY 1, 2, 3
+     )
+     SELECT name, seq, status, value::text, count, bytes
+     FROM unnest($2::text[], $3::int[]) AS shards (name, index)
+       JOIN ${schema}.machines ON machine = name LEFT JOIN groups USING (index)`,
+    [machine, [...indexes.keys()], [...indexes.values()].map(String)],
     BULK_TIMEOUT_MS,
   );
-  const groups = rows.flatMap(({ status, value, count, bytes }) => {
-    if (status === null) return [];
-    const group = { status, value: JSON.parse(value) as ActorGroup['value'] };
-    return [{ ...group, count: Number(count), bytes: Number(bytes) }];
-  });
-  return { seq: Number(rows[0]?.seq), groups };
+  const summaries = new Map<string, ActorSummary>();
+  for (const { name, seq, status, value, count, bytes } of rows) {
+    const summary = summaries.get(name) ?? { seq: Number(seq), groups: [] };
+    summaries.set(name, summary);
+    if (status === null) continue;
+    summary.groups.push({
+      status,
+      value: JSON.parse(value),
+      count: Number(count),
+      bytes: Number(bytes),
+    });
+  }
+  return summaries;
 }

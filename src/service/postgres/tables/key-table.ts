@@ -1,5 +1,6 @@
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
+import { selectShards } from '../shards/layout.ts';
 import {
   KEY_MAPS,
   KEYS_PER_GENERATION,
@@ -112,7 +113,7 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
     const [page]: { last: string | null; erasable: string }[] = await database.scan(
       `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
          SELECT ctid AS row_id, key, data, orphaned_at, ${isOrphan} AS is_orphan FROM ${table} AS stored
-         WHERE machine = $1 AND key > $2 AND ${tables.shard?.condition ?? 'true'} ORDER BY key LIMIT ${PAGE_SIZE}
+         WHERE machine = $1 AND key > $2 AND ${selectShards([tables])} ORDER BY key LIMIT ${PAGE_SIZE}
        ), marked AS (
          UPDATE ${table} SET orphaned_at = CASE WHEN orphaned_at IS NULL THEN $3::float8 END
          WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_orphan = (orphaned_at IS NULL)))

@@ -13,10 +13,12 @@ export interface Tables {
   machine: string;
   /** The name of the lease, and of the rows that belong to it: the machine's, or a shard's. */
   leaseName: string;
-  /** `condition` selects the shard's rows by their `id` column. */
-  shard?: { index: number; count: number; condition: string };
+  shard?: { index: number; count: number };
   processId: string;
 }
+
+/** The tables of some shards of one machine, or of a machine without shards. */
+export type ShardTables = [Tables, ...Tables[]];
 
 /** One column of each table that the service writes. */
 const WRITTEN_COLUMNS = {

@@ -1,0 +1,112 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { withTimeout } from '../connection/lane.ts';
+import { getShardIndex } from '../shards/layout.ts';
+import {
+  type ActorPage,
+  type ActorSummary,
+  scanActors,
+  summarizeActors,
+} from '../tables/actor-table.ts';
+import { TRIMMED_FRACTION, trimHistory } from '../tables/history-table.ts';
+import type { RowChanges } from '../tables/rows.ts';
+import type { ShardTables, Tables } from '../tables/schema.ts';
+import { createBatchReader } from './batch-reader.ts';
+import type { OwnerAccess } from './owner-access.ts';
+
+/** How long a scan waits for shards that are starting. */
+const MAX_WAIT_MS = 3000;
+
+interface ActorVisitor {
+  tables: Tables;
+  visit(page: ActorPage): Promise<void>;
+  /** Set if `visit` has failed, which ends this visitor's part in the scan. */
+  failure?: { error: unknown };
+}
+
+/**
+ * The background work that reads a whole table. No index selects a shard's rows, so one scan serves
+ * all shards of a process. A process takes its shards in a burst, and scans wait for the end of it.
+ */
+export class SharedScans {
+  /** For each owner that is starting, a promise that resolves when it has started or stopped. */
+  readonly #starting = new Set<Promise<void>>();
+  #ownerCount = 0;
+  /** How many bytes of history this process can write before the next trim. */
+  #historyHeadroom = 0;
+
+  readonly #summarizeActors = this.#share(summarizeActors);
+  readonly #visitActors = this.#share(visitActors);
+  readonly #trimHistory = this.#share<OwnerAccess, void>(([owner]) => this.#trim(owner));
+
+  /** Registers an owner until `signal` is aborted. Scans wait until the returned function is called. */
+  join(signal: AbortSignal): () => void {
+    let onStarted = () => {};
+    const started = new Promise<void>((resolve) => (onStarted = resolve));
+    this.#starting.add(started);
+    void started.then(() => this.#starting.delete(started));
+    this.#ownerCount++;
+    // The limits may have changed, and the shard's previous owner may have written history.
+    this.#historyHeadroom = 0;
+    signal.addEventListener('abort', () => {
+      this.#ownerCount--;
+      onStarted();
+    });
+    return onStarted;
+  }
+
+  /** Counts a shard's actors with a scan that starts after this call. */
+  async countActors(tables: Tables): Promise<ActorSummary> {
+    return (await this.#summarizeActors(tables)).get(tables.leaseName) as ActorSummary;
+  }
+
+  /** Passes every actor of a shard to `visit`, one page at a time. Rejects if `visit` does. */
+  async visitActors(tables: Tables, visit: ActorVisitor['visit']): Promise<void> {
+    const visitor: ActorVisitor = { tables, visit };
+    await this.#visitActors(visitor);
+    if (visitor.failure) throw visitor.failure.error;
+  }
+
+  /** Records the history entries of a commit. */
+  addHistory(rows: RowChanges['history'] = []): void {
+    for (const [, , data] of rows) this.#historyHeadroom -= Buffer.byteLength(data);
+  }
+
+  /** Trims the history of the whole machine if it may have reached its limit. */
+  async trimHistory(owner: OwnerAccess): Promise<void> {
+    if (this.#historyHeadroom <= 0) await this.#trimHistory(owner);
+  }
+
+  async #trim({ options: { tables, storage } }: OwnerAccess): Promise<void> {
+    const headroomBefore = this.#historyHeadroom;
+    if (headroomBefore > 0) return;
+    const { bytes } = storage.history;
+    const remaining = await trimHistory(tables, storage.history);
+    // The minimum keeps a history that stays just below its limit from being scanned constantly.
+    const headroom = Math.max(bytes - remaining, (bytes * (1 - TRIMMED_FRACTION)) / 4);
+    const share = Math.min(1, this.#ownerCount / (tables.shard?.count ?? 1));
+    this.#historyHeadroom += headroom * share - headroomBefore;
+  }
+
+  #share<Request, Result>(scan: (requests: [Request, ...Request[]]) => Promise<Result>) {
+    const waitForOwners = async () => {
+      while (this.#starting.size > 0) await Promise.all(this.#starting).then(() => nextTurn());
+    };
+    return createBatchReader(scan, () => withTimeout(waitForOwners(), MAX_WAIT_MS).catch(() => {}));
+  }
+}
+
+async function visitActors(visitors: [ActorVisitor, ...ActorVisitor[]]): Promise<void> {
+  const shards = visitors.map(({ tables }) => tables) as ShardTables;
+  const count = shards[0].shard?.count ?? 1;
+  for await (const page of scanActors(shards[0], undefined, { shards })) {
+    const indexes = page.map(([id]) => (count === 1 ? 0 : getShardIndex(id, count)));
+    const active = visitors.filter(({ failure }) => !failure);
+    if (active.length === 0) return;
+    const visits = active.map(async (visitor) => {
+      const index = visitor.tables.shard?.index ?? 0;
+      const part = page.filter((_, position) => indexes[position] === index);
+      await visitor.visit(part).catch((error: unknown) => (visitor.failure = { error }));
+    });
+    await Promise.all(visits);
+  }
+}
