@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { createMachine } from 'xstate';
 import { account, eventually } from '../../support/postgres/account.ts';
 import { call } from '../../support/postgres/call.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
@@ -6,6 +7,12 @@ import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
 
 const ROWS = 20_000;
 const deposit = { type: 'deposit' } as const;
+
+const closable = createMachine({
+  id: 'account',
+  initial: 'open',
+  states: { open: { on: { deposit: { actions: () => {} } } }, closed: { on: { reopen: 'open' } } },
+});
 
 describeOnPostgres('with large tables', () => {
   const postgres = usePostgres();
@@ -50,4 +57,75 @@ describeOnPostgres('with large tables', () => {
     expect(((await countReads('actors')) - before.actors) / ROWS).toBeLessThan(12);
     expect(((await countReads('history')) - before.history) / ROWS).toBeLessThan(8);
   }, 120_000);
+
+  const erase = async (service: any) =>
+    expect((await call(service, 'POST', '/erase', {})).status).toBe(200);
+
+  async function deleteActor(service: any, id: string): Promise<void> {
+    for (const _ of ['stop', 'delete']) await service.end(id);
+  }
+
+  /** Copies the idempotency key `template` of an actor. */
+  const copyKeys = (id: string, count: number) =>
+    query(
+      `INSERT INTO @.idempotency_keys
+       SELECT machine, replace(key, 'template', n::text), id, replace(data, 'template', n::text), created_at
+       FROM @.idempotency_keys, generate_series(1, ${count}) AS n WHERE id = $1`,
+      [id],
+    );
+
+  const listKeyOwners = async () =>
+    (await query('SELECT DISTINCT id FROM @.idempotency_keys ORDER BY id')).map(({ id }) => id);
+
+  test.each([{}, { shards: 16 }])(
+    "an erasure doesn't read other actors' keys, with %j",
+    async (options) => {
+      const first = await start(account, options);
+      for (const id of ['ann', 'ann2', 'shop']) await first.send(id, deposit, { key: 'template' });
+      await erase(first); // Waits for the background work of the first start.
+      await first.close();
+      await copyKeys('shop', ROWS);
+      const before = await countReads('idempotency_keys');
+
+      const second = await start(account, options);
+      await deleteActor(second, 'ann');
+      await erase(second);
+      await second.close();
+      expect((await countReads('idempotency_keys')) - before).toBeLessThan(ROWS / 10);
+      expect(await listKeyOwners()).toEqual(['ann2', 'shop']);
+    },
+    120_000,
+  );
+
+  test.each([
+    ['this release', async () => {}],
+    [
+      'an earlier release',
+      () =>
+        query(`DELETE FROM @.idempotency_keys WHERE machine <> 'account'; 
+          UPDATE @.machines SET header = jsonb_set(header::jsonb, '{members,token}', to_jsonb(token + 1))`),
+    ],
+  ])(
+    'an erasure finds every key of the actors that %s deleted',
+    async (_, prepare) => {
+      const deleted = ['many', 'a"b\\', 'nul\0', '\uD800', 'é,', 'x'.repeat(200), 'y'.repeat(500)];
+      const first = await start(closable);
+      await first.send('many', deposit, { key: 'template' });
+      await copyKeys('many', 6000);
+      for (const id of [...deleted, 'kept', 'reused']) {
+        for (const key of ['short', 'k'.repeat(255)]) await first.send(id, deposit, { key });
+        if (id !== 'kept') await deleteActor(first, id);
+      }
+      await first.send('reused', deposit);
+      // An unhandled retry stores its key without creating an actor.
+      const retry = { id: 'absent', event: { type: 'reopen' }, key: 'k', repeated_after_ms: 1 };
+      expect((await call(first, 'POST', '/send', retry)).body.taken).toBe(false);
+      expect(await listKeyOwners()).toContain('absent');
+      await first.close();
+      await prepare();
+      await erase(await start(closable, { shards: 3 }));
+      expect(await listKeyOwners()).toEqual(['kept', 'reused']);
+    },
+    120_000,
+  );
 });

@@ -6,8 +6,10 @@ import {
   registerMachineVersion,
   registerSharedVersion,
 } from '../shards/shared-header.ts';
-import { eraseKeys, expireKeys, importKeys } from '../tables/key-table.ts';
+import { eraseKeys } from '../tables/erasure-queue.ts';
+import { expireKeys, importKeys } from '../tables/key-table.ts';
 import { addWakeups, getWakeTime } from '../tables/wakeup-table.ts';
+import { createBatchReader } from './batch-reader.ts';
 import { sleep } from './keep-lease.ts';
 import type { OwnerAccess } from './owner-access.ts';
 import type { SharedScans } from './shared-scans.ts';
@@ -27,6 +29,21 @@ export class Maintenance {
   readonly #scans: SharedScans;
   readonly #wakeups: WakeupPoller;
   readonly #keysImported: Promise<void>;
+  readonly #erasureQueueFilled: Promise<void>;
+  /** Runs one pass at a time. The requests that arrive during a pass share the next one. */
+  readonly #runErasurePass = createBatchReader<{ at: number; isFinal: boolean }>(async (passes) => {
+    await this.#erasureQueueFilled;
+    const { options, signal } = this.#owner;
+    signal.throwIfAborted();
+    const passAt = Math.max(...passes.map(({ at }) => at));
+    await this.#drain(
+      eraseKeys(
+        options.tables,
+        passAt,
+        passes.some(({ isFinal }) => isFinal),
+      ),
+    );
+  });
 
   constructor(owner: OwnerAccess, host: ActorHost, scans: SharedScans) {
     const { tables, storage } = owner.options;
@@ -40,6 +57,12 @@ export class Maintenance {
     this.#keysImported = this.#run('copy the idempotency keys', async () => {
       if (notes.isIndexed || tables.shard) return;
       await this.#drain(importKeys(tables, store.erasure?.keys ?? {}, owner.now()));
+    });
+    this.#erasureQueueFilled = this.#run('find the keys of deleted actors', async () => {
+      if (notes.erasureQueueToken === store.token) return;
+      await this.#keysImported;
+      await scans.fillErasureQueue(owner);
+      await owner.submit({ notes: { erasureQueueToken: store.token } });
     });
     void this.#run('check the stored actors', () => this.#checkActors());
     void this.#run('read the timers', () => this.#drain(this.#wakeups.poll()), WAKEUP_POLL_MS);
@@ -56,9 +79,8 @@ export class Maintenance {
   }
 
   /** Deletes the idempotency keys of all deleted actors. */
-  async eraseKeysNow(): Promise<void> {
-    await this.#keysImported;
-    await this.#drain(eraseKeys(this.#owner.options.tables, this.#owner.now(), true));
+  eraseKeysNow(): Promise<void> {
+    return this.#runErasurePass({ at: this.#owner.now(), isFinal: true });
   }
 
   /** Runs a task until it succeeds, or repeatedly if there is an interval. */
@@ -140,8 +162,7 @@ export class Maintenance {
     if (dueAt <= owner.now()) await owner.submit({}); // Every commit starts an erasure that is due.
     const { doneAt = 0 } = owner.state.erasure ?? {};
     if (doneAt <= (owner.owned.notes.erasedAt ?? 0)) return;
-    await this.#keysImported;
-    await this.#drain(eraseKeys(owner.options.tables, doneAt, false));
+    await this.#runErasurePass({ at: doneAt, isFinal: false });
     await owner.submit({ notes: { erasedAt: doneAt } });
   }
 

@@ -61,6 +61,8 @@ export interface OwnedState {
 const measureEntry = (key: string, value: unknown) =>
   value === undefined ? 0 : key.length + estimateJsonLength(value);
 
+const getActorId = ({ key }: IdempotencyRecord) => (JSON.parse(key) as [string])[0];
+
 /** Reads the state of a machine whose lease this process holds. */
 export async function readOwnedState(
   { database, schema, leaseName }: Tables,
@@ -123,6 +125,11 @@ export function applyWrites(
     }
     if (write.wakeup) setWakeup(write.wakeup.id, write.wakeup.time);
   }
+  const untakenIds = writes.flatMap(({ untaken = [] }) => untaken.map(getActorId));
+  const missing = [...rows.keys(), ...untakenIds].filter(
+    (id) => !(rows.get(id) ?? cache.getRow(id)).actor,
+  );
+  if (missing.length > 0) changes.missingActors = [...new Set(missing)];
   if (keys.size > 0) addKeyRows(environment, keys, next, changes);
   // No actor accounts for these keys, because an unhandled event doesn't create one.
   const { unhandledLength = 0 } = before;
@@ -188,7 +195,7 @@ function applyCommands(
   }
   // The store schedules an erasure for an outbox whose sender is missing. No log retains it here.
   for (const { id } of keep.settled) actors = actors.set(id, {} as PersistedActor);
-  const untakenIds = keep.untaken.map(({ key }) => (JSON.parse(key) as [string])[0]);
+  const untakenIds = keep.untaken.map(getActorId);
   for (const id of [...keep.changes.map((change) => change.id), ...untakenIds]) {
     const actor = cache.get(id);
     if (actor) actors = actors.set(id, actor);

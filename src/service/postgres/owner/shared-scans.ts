@@ -7,6 +7,7 @@ import {
   scanActors,
   summarizeActors,
 } from '../tables/actor-table.ts';
+import { fillErasureQueue } from '../tables/erasure-queue.ts';
 import { TRIMMED_FRACTION, trimHistory } from '../tables/history-table.ts';
 import type { RowChanges } from '../tables/rows.ts';
 import type { ShardTables, Tables } from '../tables/schema.ts';
@@ -37,6 +38,14 @@ export class SharedScans {
   readonly #summarizeActors = this.#share(summarizeActors);
   readonly #visitActors = this.#share(visitActors);
   readonly #trimHistory = this.#share<OwnerAccess, void>(([owner]) => this.#trim(owner));
+
+  /** Completes the erasure queue of an owner's shard. */
+  readonly fillErasureQueue = this.#share<OwnerAccess, void>(async (owners) => {
+    const shards = owners.map(({ options }) => options.tables) as ShardTables;
+    for await (const _ of fillErasureQueue(shards)) {
+      if (owners.every(({ signal }) => signal.aborted)) owners[0].signal.throwIfAborted();
+    }
+  });
 
   /** Registers an owner until `signal` is aborted. Scans wait until the returned function is called. */
   join(signal: AbortSignal): () => void {

@@ -1,6 +1,5 @@
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
-import { selectShards } from '../shards/layout.ts';
 import {
   KEY_MAPS,
   KEYS_PER_GENERATION,
@@ -12,7 +11,7 @@ import {
 } from './rows.ts';
 import type { Tables } from './schema.ts';
 
-/** Rows per statement when keys are imported, expired, or erased. */
+/** Rows per statement when keys are imported or expired. */
 const PAGE_SIZE = 5000;
 
 /** This many keys never expire. They include both generations, so an erasure finds every key in `entries`. */
@@ -23,7 +22,8 @@ export type KeyDigest = string | true;
 /** Matches the `data` of a retried event that no transition handled. Any other record replaces it. */
 const UNHANDLED_DATA = `'"![0-9.]+ [^"]+"]$'`;
 
-const getEntryKeys = (keys: readonly string[]) =>
+/** Returns where the `entries` table can hold these keys. */
+export const getEntryKeys = (keys: readonly string[]) =>
   keys.flatMap((key) => KEY_MAPS.map((map) => toEntryKey(map, key)));
 
 /** Returns the digests of the keys that are stored, including the keys that an earlier release wrote. */
@@ -95,45 +95,5 @@ export async function* expireKeys({ database, schema, machine }: Tables, before:
       BULK_TIMEOUT_MS,
     );
     count = deleted.length;
-  }
-}
-
-/**
- * Runs one erasure pass, and yields after each page. A pass marks the keys of deleted actors, which
- * still deduplicate retries, and deletes the keys that an earlier pass marked.
- *
- * @param passAt identifies the pass, so that repeating it has no further effect
- * @param isFinal whether to delete unmarked keys too
- */
-export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolean) {
-  const { database, schema, machine } = tables;
-  const table = `${schema}.idempotency_keys`;
-  const isOrphan = `(SELECT true FROM ${schema}.actors WHERE machine = $1 AND id = stored.id) IS NULL`;
-  for (let after: string | null = ''; after !== null; yield) {
-    const [page]: { last: string | null; erasable: string }[] = await database.scan(
-      `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
-         SELECT ctid AS row_id, key, data, orphaned_at, ${isOrphan} AS is_orphan FROM ${table} AS stored
-         WHERE machine = $1 AND key > $2 AND ${selectShards([tables])} ORDER BY key LIMIT ${PAGE_SIZE}
-       ), marked AS (
-         UPDATE ${table} SET orphaned_at = CASE WHEN orphaned_at IS NULL THEN $3::float8 END
-         WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_orphan = (orphaned_at IS NULL)))
-       )
-       SELECT max(key) AS last,
-         coalesce(json_agg(data) FILTER (WHERE is_orphan AND ($4 OR orphaned_at < $3)), '[]')::text AS erasable
-       FROM page`,
-      [machine, after, passAt, isFinal],
-      BULK_TIMEOUT_MS,
-    );
-    after = page?.last ?? null;
-    const keys = (JSON.parse(page?.erasable ?? '[]') as string[]).map(
-      (data) => parseData({ data })[1],
-    );
-    if (keys.length === 0) continue;
-    await database.scan(
-      `DELETE FROM ${table} AS stored WHERE machine = $1 AND key = ANY ($2) AND ${isOrphan};
-       DELETE FROM ${schema}.entries WHERE machine = $1 AND key = ANY ($3)`,
-      [machine, keys.map(toRowKey), getEntryKeys(keys)],
-      BULK_TIMEOUT_MS,
-    );
   }
 }

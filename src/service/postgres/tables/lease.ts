@@ -1,6 +1,7 @@
 import { type DatabaseError, LOCK_TIMEOUT } from '../connection/database-error.ts';
 import { type Query, TIMEOUT_MS } from '../connection/database.ts';
 import { getShardPrefix } from '../shards/layout.ts';
+import { buildEnqueue, toQueueRows } from './erasure-queue.ts';
 import { type RowChanges, toJsonb } from './rows.ts';
 import { checkSchemaVersion, type Tables } from './schema.ts';
 
@@ -142,9 +143,18 @@ export class Lease {
   async write(seq: number, clock: number, changes: RowChanges): Promise<WriteResult> {
     const { database, schema, machine, leaseName, processId } = this.#tables;
     const json = toJsonb(changes);
+    const values = [machine, leaseName, processId, seq, clock, json];
+    let statement = `SELECT ${REQUIRE_FLUSH}, ${schema}.write_changes($1, $2, $3, $4, ${this.#end}, $5, $6) AS result`;
+    if (changes.missingActors && !changes.isProbe) {
+      values.push(toQueueRows(changes.missingActors.map((id) => [id])));
+      statement = `WITH written AS MATERIALIZED (${statement}), queued AS (
+          ${buildEnqueue(schema, '$7')}, written WHERE result = '{}'
+          ON CONFLICT (machine, key) DO UPDATE SET orphaned_at = NULL
+        ) SELECT result FROM written`;
+    }
     const [row] = await database.write<{ result: string }>(
-      `SELECT ${REQUIRE_FLUSH}, ${schema}.write_changes($1, $2, $3, $4, ${this.#end}, $5, $6) AS result`,
-      [machine, leaseName, processId, seq, clock, json],
+      statement,
+      values,
       TIMEOUT_MS + json.length / CHARACTERS_PER_MS + (changes.droppedKeys ? KEY_ROTATION_MS : 0),
     );
     return JSON.parse(row?.result as string) as WriteResult;

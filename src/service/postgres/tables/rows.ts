@@ -50,6 +50,8 @@ export interface HeaderNotes {
   length?: number;
   /** The `doneAt` of the latest erasure that has been applied to the idempotency keys. */
   erasedAt?: number;
+  /** The fencing token of the latest owner whose erasure queue was complete. Earlier releases don't update it. */
+  erasureQueueToken?: number | undefined;
   /** How far the actors' clock is ahead of the server's, in milliseconds. */
   clockOffset?: number;
 }
@@ -70,6 +72,8 @@ export interface RowChanges {
   deletedActors?: string[];
   deletedEntries?: string[];
   deletedWakeups?: string[];
+  /** The IDs to add to the erasure queue. `Lease.write` stores them. */
+  missingActors?: string[];
   /** Rolls the changes back. */
   isProbe?: true;
 }

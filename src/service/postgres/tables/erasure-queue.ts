@@ -1,0 +1,152 @@
+import { getSlot, SLOT_COUNT } from '../../actors/messaging/slot.ts';
+import { BULK_TIMEOUT_MS } from '../connection/database.ts';
+import { IN_INDEX_ORDER } from '../connection/statement.ts';
+import { selectShards } from '../shards/layout.ts';
+import { getEntryKeys } from './key-table.ts';
+import { parseData, toJsonb, toRowKey } from './rows.ts';
+import type { ShardTables, Tables } from './schema.ts';
+
+/*
+ * The erasure queue lists the IDs of missing actors that may still have idempotency keys, so that an
+ * erasure reads only those keys. It needs no table of its own: its rows are in `idempotency_keys`,
+ * under the name `MACHINE#deleted`, where earlier releases don't look.
+ *
+ * - `key` is the actor's slot as one hexadecimal digit and then its ID, so each shard reads its own ranges.
+ * - `data` is the ID as JSON.
+ * - `orphaned_at` identifies the first erasure pass since the deletion, if there has been one.
+ */
+
+/** Rows per statement. */
+const PAGE_SIZE = 5000;
+
+const getQueueName = (machine: string) => `${machine}#deleted`;
+
+/** Returns the rows of the queue for `buildEnqueue`. */
+export const toQueueRows = (ids: Iterable<[id: string, markedAt?: number | null]>) =>
+  toJsonb(
+    Array.from(ids, ([id, markedAt]) => {
+      const rowId = toRowKey(id);
+      return [getSlot(rowId).toString(16) + rowId, rowId, JSON.stringify(id), markedAt];
+    }),
+  );
+
+/** Returns an INSERT statement that ends in its FROM clause. `$1` is the machine, and `rows` is a placeholder. */
+export const buildEnqueue = (schema: string, rows: string) =>
+  `INSERT INTO ${schema}.idempotency_keys
+   SELECT $1 || '${getQueueName('')}', item->>0, item->>1, item->>2, NULL, (item->>3)::float8
+   FROM jsonb_array_elements(${rows}) AS item`;
+
+const isActorMissing = (schema: string, id: string) =>
+  `(SELECT true FROM ${schema}.actors WHERE machine = $1 AND id = ${id}) IS NULL`;
+
+/**
+ * Reads all idempotency keys, and queues the missing actors of these shards. This is needed after a
+ * restore, or after a release without the queue was the owner. It yields after each page.
+ */
+export async function* fillErasureQueue(shards: ShardTables) {
+  const [{ database, schema, machine }] = shards;
+  for (let after: string | null = ''; after !== null; yield) {
+    type Page = { last: string | null; missing: [data: string, markedAt: number | null][] | null };
+    // Those releases mark the keys themselves in their first pass.
+    const [page]: Page[] = await database.scan(
+      `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
+         SELECT key, id, data, orphaned_at FROM ${schema}.idempotency_keys
+         WHERE machine = $1 AND key > $2 ORDER BY key LIMIT ${PAGE_SIZE}
+       ), owners AS MATERIALIZED (
+         SELECT id, min(data COLLATE "C") AS data,
+           CASE WHEN every(orphaned_at IS NOT NULL) THEN max(orphaned_at) END AS marked_at
+         FROM page GROUP BY id
+       )
+       SELECT (SELECT max(key) FROM page) AS last, json_agg(json_build_array(data, marked_at)) AS missing
+       FROM owners WHERE ${selectShards(shards)} AND ${isActorMissing(schema, 'owners.id')}`,
+      [machine, after],
+      BULK_TIMEOUT_MS,
+    );
+    after = page?.last ?? null;
+    if (!page?.missing) continue;
+    const rows = toQueueRows(
+      page.missing.map(([data, markedAt]) => [JSON.parse(parseData({ data })[1])[0], markedAt]),
+    );
+    const insert = `${buildEnqueue(schema, '$2')} ON CONFLICT DO NOTHING`;
+    await database.scan(insert, [machine, rows], BULK_TIMEOUT_MS);
+  }
+}
+
+/**
+ * Runs one erasure pass over a shard's queue, and yields after each statement. A pass marks the
+ * deleted actors, whose keys still deduplicate retries, and erases those that an earlier pass marked.
+ *
+ * @param passAt identifies the pass, so that repeating it has no further effect
+ * @param isFinal whether to erase unmarked actors too
+ */
+export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolean) {
+  const { database, schema, machine, shard: { index, count } = { index: 0, count: 1 } } = tables;
+  const [table, queue] = [`${schema}.idempotency_keys`, getQueueName(machine)];
+  for (let slot = index; slot < SLOT_COUNT; slot += count) {
+    const prefix = slot.toString(16);
+    const end = String.fromCodePoint(Number(prefix.codePointAt(0)) + 1);
+    for (let after: string | undefined = prefix; after !== undefined; yield) {
+      const rows: { key: string; data: string; is_due: boolean }[] = await database.scan(
+        `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
+           SELECT ctid AS row_id, key, data, orphaned_at FROM ${table}
+           WHERE machine = $1 AND key > $2 AND key < $3 ORDER BY key LIMIT ${PAGE_SIZE}
+         ), marked AS (
+           UPDATE ${table} SET orphaned_at = $4
+           WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE orphaned_at IS NULL))
+         )
+         SELECT key, data, $5 OR orphaned_at < $4 AS is_due FROM page ORDER BY key`,
+        [queue, after, end, passAt, isFinal],
+        BULK_TIMEOUT_MS,
+      );
+      after = rows[PAGE_SIZE - 1]?.key;
+      const due = rows.filter((row) => row.is_due);
+      if (due.length === 0) continue;
+      yield* deleteKeys(
+        tables,
+        due.map(({ data }) => JSON.parse(data) as string),
+      );
+      // If an actor was deleted again in the meantime, that commit removed its mark.
+      await database.scan(
+        `DELETE FROM ${table} WHERE machine = $1 AND key = ANY ($2) AND orphaned_at IS NOT NULL`,
+        [queue, due.map(({ key }) => key)],
+        BULK_TIMEOUT_MS,
+      );
+    }
+  }
+}
+
+/**
+ * Deletes the idempotency keys of those actors that are still missing. A key starts with `["ID",`,
+ * so an actor's keys are adjacent in the primary key. Only keys that are stored as a digest, because
+ * of their length, must be searched.
+ */
+async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly string[]) {
+  const table = `${schema}.idempotency_keys`;
+  for (let count = PAGE_SIZE; count === PAGE_SIZE; yield) {
+    const rows = await database.scan<{ data: string }>(
+      `${IN_INDEX_ORDER} WITH missing AS MATERIALIZED (
+         SELECT * FROM unnest($2::text[], $3::text[]) AS queued (id, prefix)
+         WHERE ${isActorMissing(schema, 'queued.id')}
+       )
+       SELECT data FROM missing, LATERAL (
+         SELECT data FROM ${table} WHERE machine = $1 AND key > prefix || ',' AND key < prefix || '-'
+         ORDER BY key LIMIT ${PAGE_SIZE}
+       ) AS adjacent
+       UNION ALL SELECT data FROM (
+         SELECT id, data FROM ${table} WHERE machine = $1 AND key > 'sha256:' AND key < 'sha256;'
+         ORDER BY key OFFSET 0
+       ) AS digests WHERE id IN (SELECT id FROM missing)
+       LIMIT ${PAGE_SIZE}`,
+      [machine, ids.map(toRowKey), ids.map((id) => `[${JSON.stringify(id)}`)],
+      BULK_TIMEOUT_MS,
+    );
+    const keys = rows.map((row) => parseData(row)[1]);
+    if ((count = keys.length) === 0) return;
+    await database.scan(
+      `DELETE FROM ${table} AS stored WHERE machine = $1 AND key = ANY ($2) AND ${isActorMissing(schema, 'stored.id')};
+       DELETE FROM ${schema}.entries WHERE machine = $1 AND key = ANY ($3)`,
+      [machine, keys.map(toRowKey), getEntryKeys(keys)],
+      BULK_TIMEOUT_MS,
+    );
+  }
+}
