@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { RunInspection } from '../../harness/viewer/run-inspection.ts';
 import type { Verdict } from '../../harness/checkers/checker.ts';
+import { clipLogLine } from '../../harness/cluster/hosts/logged-errors.ts';
 import type { NodeLog } from '../../harness/report/report-data.ts';
 import { explainRun } from '../../harness/report/explain-run.ts';
 import { readLogs, writeReportPage } from '../../harness/report/write-report.ts';
@@ -174,7 +175,7 @@ function formatStderrTails(logs: readonly NodeLog[]): Row[] {
     for (const line of text.split('\n')) {
       const kind = line.replaceAll(/\d+/g, '');
       kinds.delete(kind); // Reinsert the key, so that lines are ordered by their last occurrence.
-      kinds.set(kind, line);
+      kinds.set(kind, clipLogLine(line));
     }
     const lines = [...kinds.values()].slice(-MAX_QUOTED_LINES);
     const end = [...kinds.keys()].slice(-MAX_QUOTED_LINES).toSorted().join('\n');

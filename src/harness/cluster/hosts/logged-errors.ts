@@ -1,3 +1,5 @@
+import { clip } from '../../../node/wire/quote.ts';
+
 /** An error parsed from a program's output. */
 export interface LoggedError {
   /** The error message, including the error type. */
@@ -39,6 +41,12 @@ export function isRoutineError(message: string): boolean {
   );
 }
 
+/** Some libraries log every message in full, which can take many kilobytes. */
+const MAX_QUOTED_LINE_LENGTH = 300;
+
+/** Shortens a line of a node's log, in order to quote it. */
+export const clipLogLine = (line: string): string => clip(line, MAX_QUOTED_LINE_LENGTH);
+
 /** Extracts errors and their stack traces from a program's output, in order of appearance. */
 export function parseLoggedErrors(log: string): LoggedError[] {
   return ERROR_PATTERNS.flatMap((pattern) => [...log.matchAll(pattern)])
@@ -49,6 +57,6 @@ export function parseLoggedErrors(log: string): LoggedError[] {
       const where = (userFrames.length > 0 ? userFrames : frames).flatMap(
         (frame) => frame.replace(/( \{)?\s*$/, '').split('\n'), // Node.js appends " {" to the last frame if the error has extra properties.
       );
-      return { what: what.replace(/\s*\n/, ' '), where };
+      return { what: clipLogLine(what.replace(/\s*\n/, ' ')), where: where.map(clipLogLine) };
     });
 }
