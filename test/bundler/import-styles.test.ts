@@ -110,6 +110,18 @@ const styles: Record<string, Record<string, string>> = {
   },
 };
 
+/** The manual lists these as unsupported in Jest. */
+const stylesOutsideJest: typeof styles = {
+  'a .jsx file': { 'main.ts': from('./a'), 'a.jsx': `${FOUND} export const view = <p />;` },
+  'a name from JSON': { 'main.ts': from('./a.json'), 'a.json': '{"value":"found"}' },
+  'a package in TypeScript': {
+    'main.ts': from('a'),
+    'node_modules/a/package.json': '{"type":"module","exports":"./a.ts"}',
+    'node_modules/a/a.ts': "export const value: string = 'found';",
+  },
+};
+Object.assign(styles, stylesOutsideJest);
+
 const names = Object.keys(styles);
 const entries = names.map((_, index) => `./style${index}/main.ts`);
 
@@ -162,11 +174,13 @@ const tools: Record<string, () => Promise<unknown[]>> = {
   },
 };
 
-describe.each(Object.entries(tools))('%s', (_, load) => {
+describe.each(Object.entries(tools))('%s', (tool, load) => {
   let values: unknown[];
   beforeAll(async () => void (values = await load()), 120_000);
 
-  test.each(names)('resolves an import with %s', (name) => {
+  const isSupported = (name: string) => tool !== 'the Jest preset' || !(name in stylesOutsideJest);
+
+  test.each(names.filter(isSupported))('resolves an import with %s', (name) => {
     expect(values[names.indexOf(name)]).toBe('found');
   });
 });

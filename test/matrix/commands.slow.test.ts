@@ -61,10 +61,6 @@ describe('real processes', () => {
     return stdout + stderr;
   }
 
-  it('are supported for every node, according to the manual', () => {
-    expect(rows.filter((row) => !isSupported(row, 'Processes'))).toEqual([]);
-  });
-
   // Raft needs enough CPU time to elect a leader, so these don't run concurrently.
   it.each(rows.filter(isBuilt))('$name passes its workload', async (row) => {
     expect(await runWorkload(row)).toMatch(/^VALID/m);

@@ -1,7 +1,9 @@
-// Runs every node in every tool, and compares the outcome with the table in the manual. The column
-// of real processes is in `commands.slow.test.ts`.
-import { isAbsolute } from 'node:path';
-import { describe, expect, it } from '@jest/globals';
+// Runs every node in every tool, and compares the outcome with the table in the manual. Real
+// processes are tested in `commands.slow.test.ts`.
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { isAbsolute, join } from 'node:path';
+import { afterAll, describe, expect, it } from '@jest/globals';
 import { nodeInput, play, simulate, startNode, verify } from 'maelstate/testing';
 import { type AnyStateMachine, createMachine } from 'xstate';
 import { getShortestPaths } from 'xstate/graph';
@@ -18,7 +20,11 @@ import { getOptionDefaults, toNodeDefinition } from '../../src/node/api/define-n
 import { flattenChartStates, readChart } from '../../src/node/statechart/chart.ts';
 import type { Body } from '../../src/node/wire/message.ts';
 import { runGeneratedTest } from '../support/pages/run-generated-test.ts';
+import { createEchoNode } from './features/feature.ts';
 import { isSupported, type Row, rows, supportTable } from './rows.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'matrix-'));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 async function prepare({ node, view, options, workload: name, ...row }: Row) {
   const workload = isAbsolute(name) ? (await import(name)).default : name;
@@ -110,11 +116,11 @@ const tools: Record<string, (row: LoadedRow) => Promise<void> | void> = {
 
 /** The reason that a rejection must give, by table entry. */
 const rejections: [group: RegExp, reason: RegExp][] = [
-  [/^File/, /never completes in simulated time|promise/],
+  [/Asynchronous/, /never completes in simulated time|promise/],
   [/Promises/, /promise/],
-  [/fromCallback/, /callback|observable|timer|setTimeout/],
-  [/WeakMap/, /context\.value is/],
-  [/module variables/, /hidden state/],
+  [/Callbacks/, /callback|observable|timer|setTimeout/],
+  [/Private/, /context\.value is/],
+  [/Module variables/, /hidden state/],
   [/services/, /seq-kv/],
   [/kafka/, /workload "kafka"/],
 ];
@@ -164,5 +170,17 @@ describe.each(rows)('$name', (row) => {
 
 it('covers every row and column of the table in the manual', () => {
   expect(new Set(supportTable.cells.keys())).toEqual(new Set(rows.map(({ group }) => group)));
-  expect(supportTable.tools).toEqual(['Processes', ...Object.keys(tools)]);
+  expect(supportTable.tools).toEqual(Object.keys(tools).filter((name) => name !== 'Diagrams'));
 });
+
+it.each(supportTable.tools)(
+  'performs synchronous I/O and ignores an unread module variable: %s',
+  async (tool) => {
+    const file = join(directory, tool);
+    let calls = 0;
+    const node = createEchoNode({ entry: () => appendFileSync(file, `${++calls}\n`) });
+    const row = rows.find(({ group }) => group === 'Synchronous I/O')!;
+    await tools[tool]!(await prepare({ ...row, node }));
+    expect(readFileSync(file, 'utf8')).toMatch(/^1\n/);
+  },
+);

@@ -35,7 +35,7 @@ const exampleSettings: Record<string, Partial<Row>> = {
   'delta-gossip': { workload: 'broadcast' },
   disk: { workload: 'g-set', nodeCount: 1 },
   flags: { workload: join(root, 'test/matrix/workloads/flags.ts') },
-  kafka: { ...onRaft, group: 'the `kafka` workload' },
+  kafka: { ...onRaft, group: 'The `kafka` workload' },
   later: { workload: 'echo' },
   'lin-kv': { ...onRaft, bounds: { links: 'stubborn' } },
   locks: { ...onRaft, workload: join(root, 'test/examples/job-locks/workload.ts') },
@@ -55,7 +55,7 @@ async function loadExample(file: string): Promise<Row[]> {
   const { bounds, nodeCount = 2, ...settings } = exampleSettings[name] ?? {};
   const row = {
     name: `machines/${name}`,
-    group: 'other examples',
+    group: 'Statecharts',
     workload: name,
     ...settings,
   };
@@ -86,12 +86,11 @@ export const rows: Row[] = [
   })),
 ];
 
-const [[, ...tools] = [], , ...tableRows] = readFileSync(
-  join(root, 'docs/reference/tool-support.md'),
-  'utf8',
-)
+const page = readFileSync(join(root, 'docs/reference/tool-support.md'), 'utf8');
+const [firstTable = ''] = /(^\|.*\n)+/m.exec(page) ?? [];
+const [[, ...tools] = [], , ...tableRows] = firstTable
+  .trimEnd()
   .split('\n')
-  .filter((line) => line.startsWith('|'))
   .map((line) =>
     line
       .split('|')
@@ -99,20 +98,24 @@ const [[, ...tools] = [], , ...tableRows] = readFileSync(
       .map((cell) => cell.trim()),
   );
 
-/** The manual's table: the columns, and the cells of each entry. Semicolons separate a row's entries. */
+/** The manual's table: the columns, and the cells of each row. */
 export const supportTable = {
   tools,
-  cells: new Map(
-    tableRows.flatMap(([label = '', ...cells]) =>
-      label.split('; ').map((group) => [group, cells] as const),
-    ),
-  ),
+  cells: new Map(tableRows.map(([label = '', ...cells]) => [label, cells])),
 };
+
+/** Whether a tool accepts the example of a feature, by the text of its cell. */
+const cellMeanings = new Map([
+  ['Yes', true],
+  ['Real', true],
+  ['No', false],
+  ['Unreliable', false],
+]);
 
 /** Returns whether a tool supports a node, according to the manual. */
 export function isSupported({ group }: Row, tool: string): boolean {
-  const cell = supportTable.cells.get(group)?.[tools.indexOf(tool)];
-  if (cell !== 'Yes' && cell !== 'No')
-    throw new Error(`The table has no cell for ${group}, ${tool}`);
-  return cell === 'Yes';
+  if (tool === 'Diagrams') return true;
+  const isAccepted = cellMeanings.get(supportTable.cells.get(group)?.[tools.indexOf(tool)] ?? '');
+  if (isAccepted === undefined) throw new Error(`The table has no cell for ${group}, ${tool}`);
+  return isAccepted;
 }

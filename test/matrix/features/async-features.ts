@@ -12,7 +12,7 @@ import {
 import { createEchoNode, everyTick, type Feature, type protocol } from './feature.ts';
 
 const promises = 'Promises';
-const callbacks = '`fromCallback`, `fromObservable`, `setTimeout`';
+const callbacks = 'Callbacks and timers';
 
 type Args = { context: { request: EventOf<typeof protocol, 'echo'> } };
 
@@ -96,11 +96,20 @@ export const asyncFeatures: Record<string, Feature> = {
     onEntry((finish) => setTimeout(finish, 10)),
   ),
   'file I/O': replyAfter(
-    'File or network I/O',
+    'Asynchronous I/O',
     invoke(fromPromise(() => process.getBuiltinModule('node:fs/promises').stat('.'))),
   ),
+  'synchronous file I/O': {
+    group: 'Synchronous I/O',
+    create: (isBuggy) => {
+      const isFile = () => process.getBuiltinModule('node:fs').statSync('.').isFile();
+      return createEchoNode({
+        after: { 100: { guard: () => isFile() !== isBuggy, target: '#failed' } },
+      });
+    },
+  },
   'module variable': {
-    group: 'module variables',
+    group: 'Module variables',
     bounds: { timers: 3 },
     create: () => createEchoNode(everyTick(assign(() => ({ ticks: ++ticksOfAllNodes })))),
   },

@@ -24,8 +24,8 @@ import {
 import { storeAs } from './value-features.ts';
 
 const statechart = 'Statecharts';
-const delays = 'delayed events';
-const children = 'child machines, `fromTransition`';
+const delays = 'Delayed events';
+const children = 'Child machines, `fromTransition`';
 const runtime = '`rpc`, disks, options, `fast`';
 const environment = '`Date.now`, `Math.random`';
 

@@ -57,9 +57,9 @@ function createCycle(count: number) {
 
 const halve = (count: number) => count / 2;
 
-const builtIn = '`Map`, `Set`, `Date`, `RegExp`, `Error`, `bigint`, typed arrays';
-const objects = 'class instances, cycles, constant functions';
-const opaque = '`WeakMap`, private fields, closures';
+const builtIn = 'Built-in objects';
+const objects = 'Class instances, cycles';
+const opaque = 'Private state';
 const key = {};
 
 /** Nodes that keep one kind of value in their context. */
