@@ -15,6 +15,8 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier releases.
       - uses: actions/setup-node@v6
         with:
           node-version: '24'

@@ -18,6 +18,8 @@ jobs:
     name: Node.js ${{ matrix.node }}
     steps:
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier releases.
       - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}

@@ -1,19 +1,13 @@
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from '@jest/globals';
+import { afterAll, expect, test } from '@jest/globals';
 import { isRpcError } from 'maelstate';
 import { connect } from 'maelstate/client';
 import linKv from '../../../machines/lin-kv/lin-kv.ts';
 import { describeOnNats } from '../../support/nats/nats-server.ts';
+import { CURRENT_RELEASE, PREVIOUS_RELEASE, withReleases } from '../../support/releases.ts';
 import { LiveCluster } from './cluster.ts';
 import { startRegisterLoad, findLinearizabilityViolations } from './load.ts';
 
-/**
- * The path of a built checkout of an earlier release. Usage: `EARLIER_RELEASE=DIR npm run test:slow
- * -- test/service/long/earlier`.
- */
-const { EARLIER_RELEASE: earlier } = process.env;
-
-const currentRelease = join(import.meta.dirname, '../../..');
 const ids = ['n0', 'n1', 'n2'];
 
 /** Retries a request until it succeeds, because leader election can be slow on a loaded host. */
@@ -27,14 +21,14 @@ async function retryUntilSuccess<T>(request: () => Promise<T>): Promise<T> {
   }
 }
 
-(earlier ? describeOnNats : describe.skip)('a cluster of an earlier release', () => {
+withReleases(describeOnNats)('a cluster of an earlier release', () => {
   let cluster: LiveCluster;
   afterAll(() => cluster.end());
 
   test('serves every request during a partial upgrade, a rollback, and a full rolling upgrade', async () => {
     cluster = await LiveCluster.begin('earlier');
-    cluster.lab = join(earlier as string, 'bin/lab');
-    const old = ids.map((id) => cluster.start(join(earlier as string, 'bin/lin-kv'), id, ids));
+    cluster.lab = join(PREVIOUS_RELEASE, 'bin/lab');
+    const old = ids.map((id) => cluster.start(join(PREVIOUS_RELEASE, 'bin/lin-kv'), id, ids));
     await Promise.all(old.map((node) => node.ready()));
     // Nodes of the earlier release don't deduplicate requests, so the client doesn't retry writes.
     const target = { nats: cluster.server.url, cluster: cluster.name };
@@ -47,7 +41,7 @@ async function retryUntilSuccess<T>(request: () => Promise<T>): Promise<T> {
       await cluster.nodes.get(id)?.end('SIGTERM');
       cluster.lab = join(release, 'bin/lab');
       // The node must use its stored membership, even if --nodes lists only itself.
-      const nodeIds = id === 'n1' && release === currentRelease ? [id] : ids;
+      const nodeIds = id === 'n1' && release === CURRENT_RELEASE ? [id] : ids;
       const node = cluster.start(join(release, 'bin/lin-kv'), id, nodeIds);
       startedNodes.push(node);
       await node.ready();
@@ -57,9 +51,9 @@ async function retryUntilSuccess<T>(request: () => Promise<T>): Promise<T> {
       const applied = async () => (await cluster.reports())[0]?.service?.appliedIndex ?? 0;
       for (const end = (await applied()) + 1500; (await applied()) < end;);
     };
-    for (const id of ['n0', 'n1']) await restart(id, currentRelease);
-    for (const id of ['n1', 'n0']) await restart(id, earlier as string);
-    for (const id of ids) await restart(id, currentRelease);
+    for (const id of ['n0', 'n1']) await restart(id, CURRENT_RELEASE);
+    for (const id of ['n1', 'n0']) await restart(id, PREVIOUS_RELEASE);
+    for (const id of ids) await restart(id, CURRENT_RELEASE);
     expect(cluster.nodes.get('n1')?.stderr).toContain(
       'n1 is ignoring --nodes n1 and using the stored cluster members',
     );

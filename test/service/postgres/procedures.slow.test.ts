@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, describe, expect, test } from '@jest/globals';
+import { afterEach, expect, test } from '@jest/globals';
 import {
   type Build,
   CURRENT_RELEASE,
@@ -14,9 +14,7 @@ import {
 import { WITNESS, Workload } from '../../support/postgres/bank/workload.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { getProgram } from '../../support/postgres/postgres-server.ts';
-
-/** The directory of a built checkout of an earlier release that supports PostgreSQL. */
-const { EARLIER_RELEASE = '' } = process.env;
+import { PREVIOUS_RELEASE, withReleases } from '../../support/releases.ts';
 
 const page = readFileSync(join(CURRENT_RELEASE, 'docs/how-to/operations/postgres.md'), 'utf8');
 
@@ -132,9 +130,9 @@ describeOnPostgres('the procedures for PostgreSQL', () => {
   }, 300_000);
 });
 
-(EARLIER_RELEASE ? describeOnPostgres : describe.skip)('an earlier release on PostgreSQL', () => {
+withReleases(describeOnPostgres)('an earlier release on PostgreSQL', () => {
   test('shares the schema through an upgrade, a rollback, and crashes', async () => {
-    const workload = await start(EARLIER_RELEASE);
+    const workload = await start(PREVIOUS_RELEASE);
     const keyed: string[] = [];
     /** Sends one new deposit and repeats all earlier ones, which other owners have applied. */
     const expectDeduplication = async () => {
@@ -142,7 +140,7 @@ describeOnPostgres('the procedures for PostgreSQL', () => {
       for (const key of keyed) await workload.send('keyed', { type: 'deposit', dollars: 1 }, key);
       expect((await workload.get('keyed')).context.deposits).toBe(keyed.length);
     };
-    for (const release of [CURRENT_RELEASE, EARLIER_RELEASE, CURRENT_RELEASE]) {
+    for (const release of [CURRENT_RELEASE, PREVIOUS_RELEASE, CURRENT_RELEASE]) {
       await expectDeduplication();
       await deploy(workload, { release }, (await listOwnerLast()).slice(0, -1));
       // Each release takes over from a crashed process of the other release.
