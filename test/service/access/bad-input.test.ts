@@ -46,6 +46,11 @@ test('an event whose type is not a string cannot be forwarded to another actor',
   expect(await service.send('a', { type: 'add', item: 1 })).toMatchObject({ taken: true });
 });
 
+test('an actor ID that other nodes would decode as a number is rejected', async () => {
+  const { call } = await start();
+  expect((await call(post('start', { id: '\uE000number:5' }))).status).toBe(400);
+});
+
 test('a response that cannot be encoded becomes an indefinite error', async () => {
   const response = toHttpResponse({ type: 'send_ok', context: 1n as never }, true);
   expect([response.status, await response.json()]).toMatchObject([500, { code: 13 }]);
@@ -176,7 +181,10 @@ test.each([
   expect((await get('/order?state=cart&state=cart')).status).toBe(200);
 });
 
-async function expectKeysToCountTowardLimit(options?: ServeOptions) {
+const MAX_RETRIES = 40;
+
+/** Retries an unhandled event until the state is full, and frees it again. Returns the number of stored keys. */
+async function fillStateWithKeys(options?: ServeOptions) {
   const counter = createMachine({
     id: 'counter',
     initial: 'idle',
@@ -193,9 +201,8 @@ async function expectKeysToCountTowardLimit(options?: ServeOptions) {
     return (await call(post('send', { id, event, key: `${key}`, repeated_after_ms: 1 }))).status;
   };
   let stored = 0;
-  while (stored < 40 && (await retry(missing, stored)) === 200) stored++;
+  while (stored < MAX_RETRIES && (await retry(missing, stored)) === 200) stored++;
   expect(stored).toBeGreaterThan(0);
-  expect(stored).toBeLessThan(40);
   expect([await retry(existing, 0), await retry('short', 0)]).toEqual([409, 200]);
   await expect(service.send(existing, { type: 'touch' })).rejects.toMatchObject({
     reason: 'abort',
@@ -205,14 +212,19 @@ async function expectKeysToCountTowardLimit(options?: ServeOptions) {
   await call(post('erase', {}));
   // The size of the state is measured in the background.
   while ((await call(post('start', { id: 'new' }))).status !== 200) await delay(50);
+  return stored;
 }
 
-test('the keys of unhandled events count toward the state limit', () =>
-  expectKeysToCountTowardLimit());
+test('the keys of unhandled events count toward the state limit', async () => {
+  expect(await fillStateWithKeys()).toBeLessThan(MAX_RETRIES);
+});
 
 describeOnPostgres('on PostgreSQL', () => {
   const postgres = usePostgres();
 
-  test('the keys of unhandled events count toward the state limit', () =>
-    expectKeysToCountTowardLimit({ postgres: postgres.server.getUrl() }));
+  test('the keys of unhandled events count toward the state limit', async () => {
+    expect(await fillStateWithKeys({ postgres: postgres.server.getUrl() })).toBeLessThan(
+      MAX_RETRIES,
+    );
+  });
 });
