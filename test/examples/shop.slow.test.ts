@@ -72,18 +72,22 @@ test.each(['hono.ts', 'express.ts'])(
   },
 );
 
-test('the shop in login.ts limits a user to their own orders and lets the admin access all orders', async () => {
+test('the shop in login.ts limits a user to their own orders and events, and lets the admin access all orders', async () => {
   const { post } = await start('login.ts', { ANN: 'tea', ADMIN: 'milk' });
-  const postAs = (user: string, path: string) => {
+  const postAs = (user: string, path: string, event: object = { type: 'add', item: 'tea' }) => {
     const authorization = `Basic ${btoa(user)}`;
     const headers = { authorization, 'content-type': 'application/json' };
-    return post(path, { type: 'add', item: 'tea' }, headers);
+    return post(path, event, headers);
   };
   const denied = 'Access denied to actor';
   expect(await postAs('ann:tea', '/orders/ann:1')).toContain('"items":["tea"]');
   expect(await postAs('ann:tea', '/orders/bob:1')).toContain(`${denied} \\"bob:1\\"`);
   expect(await postAs('ann:tea', '/orders/anna:1')).toContain(`${denied} \\"anna:1\\"`);
   expect(await postAs('admin:milk', '/orders/bob:1')).toContain('"items":["tea"]');
+  const confirmation = { type: 'paymentConfirmed' };
+  expect(await postAs('ann:tea', '/orders/ann:1', { type: 'checkout' })).toContain('"paying"');
+  expect(await postAs('ann:tea', '/orders/ann:1', confirmation)).toContain(denied);
+  expect(await postAs('admin:milk', '/orders/ann:1', confirmation)).toContain('"paid"');
   expect(await postAs('ann:milk', '/orders/ann:1')).toBe('Unauthorized');
   const authorization = `Basic ${btoa('ann:tea')}`;
   const crossOriginHeaders = {

@@ -16,10 +16,17 @@ const login = basicAuth(
   { username: 'ann', password: ANN, onAuthSuccess: (context, user) => context.set('user', user) },
   { username: 'admin', password: ADMIN },
 );
+const userEvents = new Set(['add', 'checkout']);
+const userRequests = new Set(['start', 'get', 'watch', 'latest']);
+
 app.use(csrf(), login);
 app.all('/orders/*', (context) => {
   const user = context.get('user');
-  return orders.fetch(context.req.raw, (id) => user === 'admin' || id?.startsWith(`${user}:`));
+  return orders.fetch(context.req.raw, (id, { type, event }) => {
+    if (user === 'admin') return true;
+    if (!id?.startsWith(`${user}:`)) return false;
+    return event ? userEvents.has(event.type) : userRequests.has(type);
+  });
 });
 
 listen({ fetch: app.fetch, hostname: '127.0.0.1', port: Number(PORT) });

@@ -4,7 +4,7 @@ import { assign, setup } from 'xstate';
 export default setup({
   types: {
     context: {} as { items: string[] },
-    events: {} as { type: 'add'; item: string } | { type: 'checkout' },
+    events: {} as { type: 'add'; item: string } | { type: 'checkout' | 'paymentConfirmed' },
   },
 }).createMachine({
   id: 'order',
@@ -18,7 +18,8 @@ export default setup({
       },
       after: { 1_800_000: 'abandoned' },
     },
-    paying: {},
+    paying: { on: { paymentConfirmed: 'paid' } },
+    paid: {},
     abandoned: {},
   },
 });
