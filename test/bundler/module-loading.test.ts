@@ -118,6 +118,33 @@ describe.each(['source', 'built'])('maelstate run with a %s file', (kind) => {
     expect(body.context.isKnown).toBe(true);
   }, 120_000);
 
+  test("provides XState's exports whose names start with an underscore", async () => {
+    const post = await start(
+      'events',
+      `import { __unsafe_getAllOwnEventDescriptors as getEvents, assign, createMachine } from 'xstate';
+       export default createMachine({
+         id: 'events',
+         on: { list: { actions: assign({ events: ({ self }) => getEvents(self.getSnapshot()) }) } },
+       });`,
+    );
+    expect((await post('/events/a', '{"type":"list"}')).body.context).toEqual({ events: ['list'] });
+  }, 120_000);
+
+  test('validates a string format that the module registers with TypeBox', async () => {
+    const post = await start(
+      'formats',
+      `import { defineNode, defineProtocol, reply, request, Type } from 'maelstate';
+       import Format from 'typebox/format';
+       import { setup } from 'xstate';
+       Format.Set('sku', (text) => text.startsWith('sku-'));
+       const schemas = defineProtocol({ add: request({ item: Type.String({ format: 'sku' }) }) });
+       const machine = setup({ schemas }).createMachine({ id: 'stock', on: { add: { actions: reply() } } });
+       export default defineNode({ machine, stores: true });`,
+    );
+    expect(await post('/add', '{"item":"sku-1"}')).toMatchObject({ status: 200 });
+    expect(await post('/add', '{"item":"tea"}')).toMatchObject({ status: 400 });
+  }, 120_000);
+
   test('rejects a number that JavaScript would round', async () => {
     const source = `export { default } from ${JSON.stringify(join(machines, 'lin-kv/lin-kv.ts'))};`;
     const post = await start('store', source);
