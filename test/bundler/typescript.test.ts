@@ -57,6 +57,14 @@ describe(`maelstate/typescript on Node.js ${process.versions.node}`, () => {
     },
   );
 
+  it('resolves the URL of a directory that has an index file to the directory', () => {
+    const path = write('directory', {
+      'index.mts': "console.log(import.meta.resolve('./'));",
+      'index.ts': '',
+    });
+    expect(run(join(path, 'index.mts'))).toMatch(/\/directory\/\n$/);
+  });
+
   it('names the file that has a syntax error', () => {
     const path = write('wrong', { 'wrong.mts': 'enum { A }' });
     expect(() => run(join(path, 'wrong.mts'))).toThrow(

@@ -25,7 +25,9 @@ export function resolve<R>(
   nextResolve: (specifier: string, context: ResolveHookContext) => R,
 ): R {
   const { parentURL } = context;
-  if (!parentURL?.startsWith('file:')) return nextResolve(specifier, context);
+  // `import.meta.resolve('./')` asks for a directory, even if it has an index file.
+  if (!parentURL?.startsWith('file:') || specifier.endsWith('/'))
+    return nextResolve(specifier, context);
   if (!resolver) return nextResolve(toSourceSpecifier(specifier, parentURL), context);
   const importer = fileURLToPath(parentURL);
   const conditions = [...context.conditions];
