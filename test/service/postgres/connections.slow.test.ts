@@ -5,6 +5,7 @@ import { account, eventually } from '../../support/postgres/account.ts';
 import { call } from '../../support/postgres/call.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
+import { TcpProxy } from '../../support/postgres/tcp-proxy.ts';
 
 const deposit = { type: 'deposit' } as const;
 
@@ -47,11 +48,42 @@ describeOnPostgres('the connections to PostgreSQL', () => {
       });
     }
     expect([503, 504]).toContain((await pending).status);
-    await eventually(async () => expect(postgres.logs.join()).toContain('synchronous standby'));
+    await eventually(async () => expect(postgres.logs.join()).toContain('Restore the standby'));
     expect((await call(service, 'GET', '/ready')).status).toBe(503);
 
     await postgres.server.configure('synchronous_standby_names', '');
     const balance = (await service.send('a', deposit)).context.balance;
     expect((await pending).status === 503 ? [2] : [2, 3]).toContain(balance);
+  }, 120_000);
+
+  test('move to a promoted standby while the former primary still waits for it', async () => {
+    const { server } = postgres;
+    const endpoint = await TcpProxy.start(server.port);
+    onCleanup(() => endpoint.stop());
+    const service = await start(account, { postgres: server.getUrl(undefined, endpoint.port) });
+    const replica = await server.startSynchronousReplica();
+    onCleanup(() => replica.stop());
+    onCleanup(() => server.configure('synchronous_standby_names', ''));
+    await service.send('a', deposit);
+    await replica.query('SELECT pg_promote()');
+    await call(service, 'POST', '/account/b', deposit);
+    await eventually(async () => expect(postgres.logs.join()).toContain('Restore the standby'));
+    endpoint.targetPort = replica.port;
+    expect((await service.send('a', deposit)).context.balance).toBe(2);
+  }, 120_000);
+
+  test('are replaced even if the role cannot read pg_stat_activity', async () => {
+    await query('REVOKE SELECT ON pg_stat_activity FROM PUBLIC');
+    onCleanup(() => query('GRANT SELECT ON pg_stat_activity TO PUBLIC'));
+    const network = await TcpProxy.start(postgres.server.port);
+    onCleanup(() => network.stop());
+    const url = postgres.server.getUrl(undefined, network.port);
+    const service = await start(account, { postgres: url });
+    const cut = network.cutBeforeSync('last words');
+    const sent = service.send('a', { type: 'annotate', note: 'last words' });
+    await cut;
+    network.reconnect();
+    expect((await sent).context.note).toBe('last words');
+    expect((await service.send('a', deposit)).context.balance).toBe(1);
   }, 120_000);
 });

@@ -49,7 +49,7 @@ function getAdvice(code: string, message: string): string {
   if (code === READ_ONLY || message.includes('during recovery'))
     return '. The database is read-only. Connect to the primary server, not to a replica.';
   if (code === LOCK_TIMEOUT)
-    return '. Another session holds a lock. To add an index, use CREATE INDEX CONCURRENTLY.';
+    return '. Another session holds a lock, or its commit is waiting for a synchronous standby. To add an index, use CREATE INDEX CONCURRENTLY.';
   if (/SSL|certificate/.test(message)) return '. Check sslmode and sslrootcert in the URL.';
   if (/password|authentication/.test(message)) return '. Check the user and password in the URL.';
   return '';

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { DatabaseError, LOCK_TIMEOUT } from './database-error.ts';
+import { DatabaseError, LOCK_TIMEOUT, NO_PRIVILEGE } from './database-error.ts';
 import { Lane, TaskQueue, withTimeout } from './lane.ts';
 import { createPool, type PostgresConnection, type PostgresPool } from './pool.ts';
 import { buildStatement, fillPlaceholders, type SqlValue } from './statement.ts';
@@ -115,8 +115,11 @@ export class Database {
       return lane.run(
         (connection, discard) =>
           send<never>(connection, statement, timeoutMs).catch((error: DatabaseError) => {
-            // The connection may be broken, or lead to a server that is no longer the primary.
-            if (error.code !== LOCK_TIMEOUT && !error.isRowRejected) discard();
+            // The connection may be broken, or lead to a server that is no longer the primary. On
+            // such a server, an abandoned commit can hold its locks forever.
+            const isOrdinaryLock =
+              error.code === LOCK_TIMEOUT && !this.#lanes.some(({ isSuspended }) => isSuspended);
+            if (!isOrdinaryLock && !error.isRowRejected) discard();
             if (error.mayHaveCommitted) lane.suspendUntil(() => this.#checkAbandoned(tag));
             throw error;
           }),
@@ -130,7 +133,7 @@ export class Database {
    * a stalled disk. A lane that replaced its connection each time would use up the server's sessions.
    *
    * @param tag how the statements of a lane begin
-   * @throws DatabaseError unless the server shows that it has finished the lane's statements
+   * @throws DatabaseError if the server is still running one of them, or cannot be reached
    */
   async #checkAbandoned(tag: string): Promise<void> {
     const statement = buildStatement(
@@ -139,15 +142,24 @@ export class Database {
       [tag],
       TIMEOUT_MS,
     );
-    const [session] = await this.#monitor.run(
-      (connection, discard) =>
-        send<{ wait_event: string | null }>(connection, statement, TIMEOUT_MS).catch((error) => {
-          discard();
-          // The lane's next statement was not sent.
-          throw Object.assign(error, { mayHaveCommitted: false, isRowRejected: false });
-        }),
-      TIMEOUT_MS + NETWORK_MARGIN_MS,
-    );
+    const findSession = async (connection: PostgresConnection, discard: () => void) => {
+      try {
+        const [found] = await send<{ wait_event: string | null }>(
+          connection,
+          statement,
+          TIMEOUT_MS,
+          false,
+        );
+        // After a failover, only a new connection leads to the new primary.
+        if (found) discard();
+        return found;
+      } catch (error) {
+        discard();
+        if ((error as DatabaseError).code === NO_PRIVILEGE) return undefined;
+        throw error;
+      }
+    };
+    const session = await this.#monitor.run(findSession, TIMEOUT_MS + NETWORK_MARGIN_MS);
     if (!session) return;
     const message =
       session.wait_event === 'SyncRep'
@@ -178,7 +190,12 @@ const PARSERS = new Map<number, (text: string) => unknown>([
 const types = { getTypeParser: (oid: number) => PARSERS.get(oid) ?? String };
 
 /** Returns the rows of the last statement in `text`. */
-async function send<Row>(connection: PostgresConnection, text: string, timeoutMs: number) {
+async function send<Row>(
+  connection: PostgresConnection,
+  text: string,
+  timeoutMs: number,
+  mayWrite = true,
+) {
   try {
     const results = await withTimeout(
       connection.query({ text, types }),
@@ -186,7 +203,7 @@ async function send<Row>(connection: PostgresConnection, text: string, timeoutMs
     );
     return [results].flat().at(-1)?.rows as Row[];
   } catch (error) {
-    throw new DatabaseError(error, true);
+    throw new DatabaseError(error, mayWrite);
   }
 }
 

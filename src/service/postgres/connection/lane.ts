@@ -58,6 +58,10 @@ export class Lane {
     return this.#isReserved;
   }
 
+  get isSuspended(): boolean {
+    return this.#beforeConnect !== undefined;
+  }
+
   get hasConnection(): boolean {
     return this.#connection !== undefined;
   }
