@@ -35,7 +35,10 @@ test('an event from another actor is ignored, not rejected, if its transition is
     id: 'shop',
     on: {
       notify: {
-        actions: sendTo({ machine: 'shop', id: 'other' } as never, { type: 'processing' }),
+        actions: sendTo<any, any, any, any, any>(
+          { machine: 'shop', id: 'other' },
+          { type: 'processing' },
+        ),
       },
       processing: {},
     },
