@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { CallMonitor } from '../../support/postgres/bank/call-monitor.ts';
 import {
   type Build,
   CURRENT_RELEASE,
   Deployment,
   POOL_SIZE,
-  waitUntil,
+  type ServiceProcess,
 } from '../../support/postgres/bank/deployment.ts';
 import {
   expectReadiness,
@@ -105,28 +106,12 @@ const variants: Variant[] = [
   },
 ].filter(({ usesPgBouncer }) => isPgBouncerInstalled || !usesPgBouncer);
 
-/** Waits until every shard has an owner, and no process has two shards more than another. */
-async function waitForBalance({ deployment }: Scene): Promise<void> {
-  await waitUntil('the processes share the shards evenly', async () => {
-    const reports = await Promise.all(
-      deployment.processes.map((one) => deployment.request(one, 'GET', '/status')),
-    );
-    const owners: unknown[] = reports[0]?.body?.service?.shards ?? [];
-    const counts = reports.map(({ body }) => owners.filter((id) => id === body?.node).length);
-    const ownedCount = counts.reduce((sum, count) => sum + count);
-    return (
-      ownedCount > 0 &&
-      ownedCount === owners.length &&
-      Math.max(...counts) - Math.min(...counts) <= 1
-    );
-  });
-}
-
 async function expectRecovery(scene: Scene, hasShards: boolean): Promise<void> {
   const { deployment, workload } = scene;
   for (const target of deployment.processes) await deployment.waitUntilReady(target);
-  if (hasShards) await waitForBalance(scene);
+  if (hasShards) await deployment.waitForBalance();
   await workload.expectProgress();
+  await scene.calls?.expectProgress();
   await expectReadiness(scene, true);
   await findOwner(scene);
 }
@@ -134,19 +119,27 @@ async function expectRecovery(scene: Scene, hasShards: boolean): Promise<void> {
 /** Injects a fault and checks the recovery. */
 async function inject(
   scene: Scene,
-  { entry, run }: Required<Fault>,
+  fault: Fault & Pick<Build, 'entry'>,
   hasShards: boolean,
 ): Promise<void> {
-  const { deployment } = scene;
+  const { deployment, workload, calls } = scene;
+  const { entry, run, keepsLimits, isGraceful } = fault;
   if (deployment.processes.some(({ build }) => build.entry !== entry)) {
-    await deployment.roll({ entry });
+    // Each entry point compiles the machine differently, so with shards, returning to one would be a rollback.
+    const { version } = (deployment.processes[0] as ServiceProcess).build;
+    workload.mayReject = hasShards;
+    await deployment.roll({ entry, version: hasShards ? version + 1 : version });
+    workload.mayReject = false;
     await expectRecovery(scene, hasShards);
   }
   const countStarts = () => deployment.getJobStarts(WITNESS).length;
   const [startsBefore, launchesBefore] = [countStarts(), deployment.launchCount];
+  const startedAt = Date.now();
   const takeovers = await run(scene);
   deployment.note('the cause is gone');
   await expectRecovery(scene, hasShards);
+  await workload.expectWatchers({ mayHaveGaps: !isGraceful });
+  if (keepsLimits) calls?.expectWithinLimit(startedAt);
   // A shard can also move whenever a process joins or comes back.
   const moves = hasShards ? takeovers + deployment.launchCount - launchesBefore : 0;
   expect(countStarts() - startsBefore).toBeLessThanOrEqual(takeovers + moves);
@@ -165,8 +158,11 @@ async function runFaults(deployment: Deployment, variant: Variant): Promise<void
   );
   await deployment.primary.query(INSTALL_DISK);
   const workload = new Workload(deployment, seed);
-  const scene: Scene = { deployment, workload, pick: createPicker(seed) };
+  const calls = hasShards ? new CallMonitor(deployment) : undefined;
+  const scene: Scene = { deployment, workload, calls, pick: createPicker(seed) };
   await workload.start();
+  await calls?.start(workload);
+  workload.watch();
   await expectRecovery(scene, hasShards);
   const excessConnections: object[] = [];
   void watchConnections(deployment, usesPgBouncer, excessConnections);

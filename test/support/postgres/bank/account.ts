@@ -1,5 +1,5 @@
 import type { Migrate } from 'maelstate/client';
-import { type AnyActorRef, assign, fromPromise, sendTo, setup } from 'xstate';
+import { type AnyActorRef, assign, emit, fromPromise, sendTo, setup } from 'xstate';
 
 /*
  * The machine of the fault and procedure tests. The tests copy it to a project that has the release
@@ -16,6 +16,29 @@ export const migrate: Migrate = ({ version, context }) => {
   if (steps < 0 && !process.env['CONVERTS_BACK']) return undefined;
   return { context: { ...context, balance: context.balance * 2 ** steps } };
 };
+
+/** With shards, the versions send each other events that differ in type and payload. */
+const HAS_SHARDS = 'shards' in JSON.parse(process.env['SERVICE_OPTIONS'] ?? '{}');
+
+/** Every even version renames the event between accounts. */
+const getCreditType = (version: number) => `credit${HAS_SHARDS ? Math.floor(version / 2) : 0}`;
+const CREDIT = getCreditType(VERSION) as 'credit0';
+
+export const renamed = Object.fromEntries(
+  Array.from({ length: VERSION }, (_, version) => getCreditType(version))
+    .filter((type) => type !== CREDIT)
+    .map((type) => [`events.${type}`, `events.${CREDIT}`]),
+);
+
+/** Every version sends amounts in its own unit. It assumes that unit for the events of versions that it doesn't know. */
+const toCredit = (dollars: number) =>
+  HAS_SHARDS
+    ? { amount: dollars * UNITS_PER_DOLLAR, version: VERSION }
+    : { amount: dollars, version: 1 };
+const toUnits = ({ amount, version }: ReturnType<typeof toCredit>) =>
+  amount * 2 ** Math.max(0, VERSION - version);
+
+export const limits = { call: { concurrency: 2 } };
 
 const block = (ms: number) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
@@ -36,11 +59,20 @@ export default setup({
     events: {} as
       | { type: 'deposit'; dollars: number }
       | { type: 'transfer'; dollars: number; to: string }
+      | { type: 'credit0'; amount: number; version: number }
+      | { type: 'call' }
       | { type: 'annotate'; note: string }
       | { type: 'work'; job: string }
       | { type: 'tick' },
   },
   actors: {
+    /** Ignores its abort signal, as many libraries do. */
+    call: fromPromise(async () => {
+      const id = crypto.randomUUID();
+      process.stderr.write(`call started ${id} ${Date.now()}\n`);
+      await new Promise((resolve) => setTimeout(resolve, 1000));
+      process.stderr.write(`call ended ${id} ${Date.now()}\n`);
+    }),
     job: fromPromise<unknown, { id: string; job: string }>(async ({ input, self, signal }) => {
       const report = (event: string) =>
         process.stderr.write(`job ${event} ${input.id} ${self.sessionId}\n`);
@@ -62,22 +94,30 @@ export default setup({
         deposits: context.deposits + 1,
       })),
     },
+    [CREDIT]: {
+      actions: assign(({ context, event }) => ({
+        balance: context.balance + toUnits(event),
+        deposits: context.deposits + 1,
+      })),
+    },
     transfer: {
       actions: [
         assign({
           balance: ({ context, event }) => context.balance - event.dollars * UNITS_PER_DOLLAR,
           transfers: ({ context }) => context.transfers + 1,
         }),
+        emit(({ context }) => ({ type: 'transferred', number: context.transfers })),
         sendTo(
           ({ event }) => ({ machine: 'account', id: event.to }) as unknown as AnyActorRef,
-          ({ event }) => ({ type: 'deposit', dollars: event.dollars }),
+          ({ event }) => ({ type: CREDIT, ...toCredit(event.dollars) }),
         ),
       ],
     },
     annotate: { actions: assign({ note: ({ event }) => event.note }) },
   },
   states: {
-    idle: { on: { work: 'working', tick: 'ticking' } },
+    idle: { on: { work: 'working', tick: 'ticking', call: 'calling' } },
+    calling: { invoke: { src: 'call', onDone: { target: 'calling', reenter: true } } },
     working: {
       invoke: {
         src: 'job',

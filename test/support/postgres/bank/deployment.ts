@@ -51,6 +51,7 @@ export interface ServiceProcess {
   child: ChildProcess;
   network: TcpProxy;
   log: string;
+  endedAt?: number;
 }
 
 /** The status is 0 if there was no response. */
@@ -69,7 +70,8 @@ export class Deployment {
   /** The interleaved logs of all processes, and the test's notes. */
   log = '';
   readonly cleanups: (() => unknown)[] = [];
-  readonly #everyProcess: ServiceProcess[] = [];
+  /** All processes so far, including those that have ended. */
+  readonly everyProcess: ServiceProcess[] = [];
   readonly #projects = new Map<string, string>();
   /** The file that each release has built. */
   readonly #builtFiles = new Map<string, Promise<string>>();
@@ -124,7 +126,8 @@ export class Deployment {
       },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
-    const started = { port, build, child, network, log: '' };
+    const started: ServiceProcess = { port, build, child, network, log: '' };
+    child.on('exit', () => (started.endedAt = Date.now()));
     this.cleanups.push(() => this.kill(started));
     this.note(
       `[${child.pid}] starts version ${build.version} (${build.entry}) of ${build.release}`,
@@ -133,7 +136,7 @@ export class Deployment {
       started.log += chunk;
       this.note(`[${child.pid}] ${String(chunk).trimEnd()}`);
     });
-    this.#everyProcess.push(started);
+    this.everyProcess.push(started);
     const index = this.processes.findIndex((one) => one.port === port);
     this.processes[index === -1 ? this.processes.length : index] = started;
     return started;
@@ -168,6 +171,23 @@ export class Deployment {
     });
   }
 
+  /** Waits until every shard has an owner, and no process has two shards more than another. */
+  async waitForBalance(): Promise<void> {
+    await waitUntil('the processes share the shards evenly', async () => {
+      const reports = await Promise.all(
+        this.processes.map((one) => this.request(one, 'GET', '/status')),
+      );
+      const owners: unknown[] = reports[0]?.body?.service?.shards ?? [];
+      const counts = reports.map(({ body }) => owners.filter((id) => id === body?.node).length);
+      const ownedCount = counts.reduce((sum, count) => sum + count);
+      return (
+        ownedCount > 0 &&
+        ownedCount === owners.length &&
+        Math.max(...counts) - Math.min(...counts) <= 1
+      );
+    });
+  }
+
   async request(
     { port }: ServiceProcess,
     method: string,
@@ -189,12 +209,12 @@ export class Deployment {
   }
 
   get launchCount(): number {
-    return this.#everyProcess.length;
+    return this.everyProcess.length;
   }
 
   /** Returns the session ID of each start of an actor's job, in any process so far. */
   getJobStarts(id: string): string[] {
-    return this.#everyProcess.flatMap(({ log }) => findJobEvents(log, 'started', id));
+    return this.everyProcess.flatMap(({ log }) => findJobEvents(log, 'started', id));
   }
 
   /** Returns the live processes in which an actor's job has started and was not aborted. */

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from '@jest/globals';
+import type { CallMonitor } from './call-monitor.ts';
 import {
   type Build,
   type Deployment,
@@ -17,12 +18,18 @@ const MAX_INTERRUPTIONS = 10;
 export interface Scene {
   deployment: Deployment;
   workload: Workload;
+  /** Present with shards. Without them, a concurrency limit applies only to the current owner. */
+  calls: CallMonitor | undefined;
   pick: Picker;
 }
 
 export interface Fault {
   /** The entry point that the fault needs. By default, it is the one that the run has drawn. */
   entry?: Build['entry'];
+  /** Whether every live process keeps its membership, so that concurrency limits hold with shards. */
+  keepsLimits?: true;
+  /** Whether every owner hands over gracefully, so that watchers miss nothing. */
+  isGraceful?: true;
   /** Causes the fault, checks what must hold during it, and removes the cause. Returns how often a healthy promise may have restarted. */
   run(scene: Scene): Promise<number>;
 }
@@ -130,6 +137,7 @@ export const INSTALL_DISK = `
 
 export const faults: Record<string, Fault> = {
   kill: {
+    keepsLimits: true,
     async run(scene) {
       const owner = await findOwner(scene);
       await scene.deployment.kill(owner);
@@ -149,6 +157,8 @@ export const faults: Record<string, Fault> = {
     },
   },
   'rolling deployment': {
+    keepsLimits: true,
+    isGraceful: true,
     async run(scene) {
       const { deployment, workload } = scene;
       const owner = await findOwner(scene);
@@ -187,6 +197,8 @@ export const faults: Record<string, Fault> = {
     },
   },
   'rejected row': {
+    keepsLimits: true,
+    isGraceful: true,
     async run(scene) {
       const { deployment, workload, pick } = scene;
       const alter = (change: string) =>
@@ -211,6 +223,7 @@ export const faults: Record<string, Fault> = {
     },
   },
   'blocking step': {
+    keepsLimits: true,
     async run(scene) {
       const id = await startJob(scene, 'block');
       await waitForActor(scene, id, 'value', 'idle');
@@ -236,6 +249,8 @@ export const faults: Record<string, Fault> = {
     },
   },
   'full pool': {
+    keepsLimits: true,
+    isGraceful: true,
     entry: 'pool',
     async run(scene) {
       const { deployment, workload } = scene;

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { draw, seeded } from 'maelstate';
 import { type Deployment, type HttpResult, type ServiceProcess, waitUntil } from './deployment.ts';
+import { Watcher } from './watcher.ts';
 
 const ACCOUNTS = ['ann', 'bob', 'cy', 'di'];
 const PAUSE_MS = 100;
@@ -38,6 +39,7 @@ export class Workload {
   readonly #unkeyed = { acknowledged: 0, unknown: 0 };
   /** The responses that contradict the stored result or the manual. */
   readonly #wrongResponses: object[] = [];
+  readonly #watchers = new Map<string, Watcher>();
   #clients: Promise<void>[] = [];
   #isLoading = false;
   #isAbandoned = false;
@@ -57,6 +59,18 @@ export class Workload {
     await this.send(WITNESS, { type: 'work', job: 'wait' });
     await this.send('clock', { type: 'tick' });
     this.resume();
+  }
+
+  /** Connects a watcher to every account. */
+  watch(): void {
+    for (const id of ACCOUNTS)
+      this.#watchers.set(id, new Watcher(this.#deployment, id, createPicker(id.length)));
+  }
+
+  /** Checks the events that the watchers have received since the last check. */
+  async expectWatchers({ mayHaveGaps }: { mayHaveGaps: boolean }): Promise<void> {
+    for (const [id, watcher] of this.#watchers)
+      await watcher.expectEventsAfter(Number(this.#transfers.get(id)), mayHaveGaps);
   }
 
   resume(): void {
