@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { AnyEventObject } from 'xstate';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { isPlainJson, pack, unpack } from '../serialization.ts';
@@ -19,6 +20,9 @@ export const MAX_HOPS = 10_000;
  * limit.
  */
 const MAX_BYTES = 900_000;
+
+/** Maximum number of streams that one owner continues. A client can choose the receiving machine of a reply. */
+const MAX_OPEN_STREAMS = 1000;
 
 /** The first version of the actor store that supports deliveries. */
 const MIN_STORE_VERSION = 4;
@@ -114,7 +118,8 @@ export class DeliverySequencer {
       count: 0,
       released: [],
     };
-    this.#streams.set(receivers, sequence);
+    const [oldest = ''] = this.#streams.set(receivers, sequence).keys();
+    if (this.#streams.size > MAX_OPEN_STREAMS) this.#streams.delete(oldest);
     const number = sequence.released.pop() ?? ++sequence.count;
     return { key: `${sequence.stream}.${number}`, stream: sequence.stream, number };
   }
@@ -131,7 +136,8 @@ export class DeliverySequencer {
   }
 }
 
-const getReceiverGroup = ({ machine, id }: Reference) => `${getSlot(id)} ${machine}`;
+const getReceiverGroup = ({ machine, id }: Reference) =>
+  `${getSlot(id)} ${machine.length > 64 ? hash('sha256', machine) : machine}`;
 
 /** Formats an actor reference for messages, such as `warehouse/42`. */
 export const formatActorReference = ({ machine, id }: Reference): string => `${machine}/${id}`;
