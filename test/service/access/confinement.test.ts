@@ -49,7 +49,7 @@ function listNextStates(before: OrderState | undefined, events: AnyEventObject[]
  * Sends Ann's random requests while Bob works, and checks the outcome of each. Ann and Bob use the
  * same client ID and request number.
  */
-async function checkConfinement(shop: Shop, authorize = allowAnn, count = runs(300)) {
+async function checkConfinement(shop: Shop, authorize = allowAnn, count = runs(300, 3000)) {
   const operator = createCaller(shop.order, '/api/order');
   const bob = createCaller(shop.order, '/api/order', (id) => id === 'bob:1');
   const read = async (id: string): Promise<OrderState | undefined> => {
@@ -66,6 +66,11 @@ async function checkConfinement(shop: Shop, authorize = allowAnn, count = runs(3
   await shop.order.send('bob:1', { type: 'add', item: SECRET });
 
   for (const [index, call] of fc.sample(randomCall, { numRuns: count, seed }).entries()) {
+    // Many inputs matter only for an actor that doesn't exist yet.
+    if (index % 5 === 0 && states.get('ann:2')) {
+      while (!(await shop.order.end('ann:2')).isGone);
+      states.delete('ann:2');
+    }
     const allowedEvents: AnyEventObject[] = [];
     const ann = createCaller(shop.order, '/api/order', (id, request) => {
       const isAllowed = authorize(id, request);
@@ -139,7 +144,7 @@ test('the random requests escape if access to an ID includes the inputs of peers
   const withoutAudiences: Authorize = (id, request) =>
     allowAnn(id ?? (request.type === 'start' ? (request['id'] as string) : undefined), request);
   try {
-    await expect(checkConfinement(shop, withoutAudiences, runs(300))).rejects.toThrow(
+    await expect(checkConfinement(shop, withoutAudiences, runs(300, 3000))).rejects.toThrow(
       /"at":.*"paid"/s,
     );
   } finally {
@@ -158,7 +163,7 @@ describeOnPostgres('on PostgreSQL', () => {
     async (_, index) => {
       const shops: Shop[] = [];
       while (shops.length <= index) shops.push(await postgres.start({ order, ledger }, options));
-      await checkConfinement(shops[index] as Shop, allowAnn, runs(100));
+      await checkConfinement(shops[index] as Shop, allowAnn, runs(100, 500));
       expect(postgres.logs.filter((line) => line.includes('no longer owns'))).toEqual([]);
     },
     600_000,

@@ -66,7 +66,7 @@ const fields = fc.record({
   since: oneIn(2, fc.oneof(version, fc.array(fc.tuple(id, version), { maxLength: 3 }))),
   state: oneIn(4, fc.constantFrom<unknown>('cart', '{"cart":{}}', { missing: 1 })),
   as: oneIn(2, fc.constant('test')),
-  at: oneIn(3, fc.constant(pack({ value: 'paid', context: { items: [], checkouts: 0 } }))),
+  at: oneIn(2, fc.constant(pack({ value: 'paid', context: { items: [], checkouts: 0 } }))),
   hasJournal: oneIn(8, fc.constant(true)),
   passedOn: oneIn(12, fc.constant({ token: 1, id: '' })),
   hops: oneIn(3, fc.constant(10_000)),
@@ -79,8 +79,8 @@ const fields = fc.record({
 });
 
 const requestType = fc.oneof(
-  { weight: 5, arbitrary: fc.constant('send') },
-  { weight: 2, arbitrary: fc.constantFrom('start', 'end') },
+  { weight: 6, arbitrary: fc.constant('send') },
+  { weight: 4, arbitrary: fc.constantFrom('start', 'start', 'start', 'end') },
   {
     weight: 3,
     arbitrary: fc.constantFrom(...Object.keys(actorProtocol.specs), 'keep', 'members.add'),
