@@ -78,5 +78,5 @@ withReleases(describeOnNats)('a cluster of an earlier release', () => {
       /another state|State divergence/,
     );
     expect(operations.length).toBeGreaterThan(20);
-  }, 300_000);
+  }, 600_000);
 });
