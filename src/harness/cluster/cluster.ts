@@ -9,8 +9,9 @@ import {
 import { createNodeMessageValidator } from './network/message-validator.ts';
 import { isClient, type Network } from './network/network.ts';
 import { createNodeViolation, type ProtocolWarningHandler } from './network/protocol-warnings.ts';
+import { createInitRequest, findSetupViolation } from './node-setup.ts';
 import type { Finding } from '../checkers/finding.ts';
-import { clip, quote } from '../../node/wire/quote.ts';
+import { clip } from '../../node/wire/quote.ts';
 
 /** How long a node may take to reply to `init`. Maelstrom uses the same timeout. */
 const INIT_TIMEOUT_MS = 10_000;
@@ -217,7 +218,7 @@ export class Cluster {
   }
 
   #initialize(id: EndpointId, done: () => void): void {
-    const body = { type: 'init', node_id: id, node_ids: this.#options.nodeIds };
+    const body = createInitRequest(id, this.#options.nodeIds);
     this.#sendSetupRequest(id, body, INIT_TIMEOUT_MS, done);
   }
 
@@ -249,15 +250,11 @@ export class Cluster {
     violation?: Finding,
   ): boolean {
     const { onFailure, warn } = this.#options;
-    // Maelstrom checks only the type of an `init` reply.
-    if (request.type === 'init' && reply?.type === 'init_ok') {
-      if (violation) warn(node, violation);
-      return true;
-    }
     const failure = reply
-      ? (violation ?? checkSetupErrorReply(node, request, reply))
+      ? findSetupViolation(node, request, reply, violation)
       : this.#createTimeoutFinding(node, request, timeoutMs, violation);
     if (failure) onFailure(failure);
+    else if (violation) warn(node, violation);
     return failure === undefined;
   }
 
@@ -296,16 +293,4 @@ export class Cluster {
         `${type}, flushes stdout, and reads stdin line by line instead of waiting for EOF. ${this.#options.host.flushHint ?? ''}`,
     );
   }
-}
-
-/** Returns a finding if the reply to an `init` or setup request is an error. */
-function checkSetupErrorReply(node: EndpointId, { type }: Body, reply: Body): Finding | undefined {
-  if (reply.type !== 'error') return undefined;
-  const description = `replied to ${type} with an error: ${quote(reply)}`;
-  return createNodeViolation(
-    'broken rule',
-    node,
-    description,
-    `The test cannot continue unless every node handles ${type} successfully.`,
-  );
 }

@@ -18,7 +18,7 @@ import {
   resolveTestWorkload,
 } from './test-options.ts';
 import type { Operation, OperationSource } from '../workloads/workload.ts';
-import { type RecordEvent, Worker } from './worker.ts';
+import { type RecordEvent, Worker, getReplyTimeoutMs } from './worker.ts';
 
 /**
  * The window in which workers can start final operations, as in Maelstrom. Operations in flight at
@@ -95,7 +95,7 @@ export class LoadGenerator {
           process,
           node: getNodeForProcess(process, this.#options),
           workload,
-          replyTimeoutMs: workload.patienceMs?.(this.#options.latency) ?? REPLY_TIMEOUT_MS,
+          replyTimeoutMs: getReplyTimeoutMs(workload, this.#options.latency),
           record,
           createClient: () => clients.create(),
           nextProcess: (previous) => previous + workerCount,

@@ -1,10 +1,7 @@
 import { type ErrorBody, isDefinite, getErrorCodeName } from '../../node/wire/error-codes.ts';
 import type { Body, EndpointId } from '../../node/wire/message.ts';
-import {
-  type TestClient,
-  REPLY_TIMEOUT_MS,
-  type ClientReplyCallback,
-} from '../cluster/network/test-client.ts';
+import type { ClientReplyCallback } from '../cluster/network/client-connection.ts';
+import { type TestClient, REPLY_TIMEOUT_MS } from '../cluster/network/test-client.ts';
 import type { ProtocolWarningHandler } from '../cluster/network/protocol-warnings.ts';
 import type { Finding } from '../checkers/finding.ts';
 import { quote } from '../../node/wire/quote.ts';
@@ -46,6 +43,11 @@ interface WorkerOptions {
   nextProcess: (process: number) => number;
   /** Called when a reply is malformed. */
   warn?: ProtocolWarningHandler;
+}
+
+/** Returns how long a client of a workload waits for a reply, in milliseconds. */
+export function getReplyTimeoutMs(workload: Workload, meanLatencyMs = 0): number {
+  return workload.patienceMs?.(meanLatencyMs) ?? REPLY_TIMEOUT_MS;
 }
 
 /**

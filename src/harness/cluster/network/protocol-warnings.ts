@@ -39,6 +39,11 @@ export function createNodeViolation(
   return finding;
 }
 
+/** Gives a node's violation the short name that the player and the model checker print. */
+export function withShortName(violation: Finding): Finding & { name: string } {
+  return { ...violation, name: violation.problem.replace(/^Node /, '') };
+}
+
 /** Returns the explanation lines of a finding's first piece of evidence. */
 export const getExplanationLines = ({ evidence }: Finding): readonly string[] =>
   evidence[0]?.why ?? [];

@@ -17,6 +17,15 @@ export type ReplyValidator = (request: Message, reply: Body) => Finding | undefi
 
 const errorReply = Schema.Compile(Type.Object({ code: AnyInteger }));
 
+const validatorsByReplies = new WeakMap<object, ReplyValidator>();
+
+/** Like `createReplyValidator`, but compiles each set of schemas only once. */
+export function getReplyValidator(replies: Record<string, TSchema>): ReplyValidator {
+  if (!validatorsByReplies.has(replies))
+    validatorsByReplies.set(replies, createReplyValidator(replies));
+  return validatorsByReplies.get(replies)!;
+}
+
 /**
  * Creates a validator for replies to clients, with the same rules as Maelstrom.
  *

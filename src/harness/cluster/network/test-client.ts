@@ -1,29 +1,14 @@
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
-import { quote } from '../../../node/wire/quote.ts';
 import type { HarnessClock, TimerHandle } from '../time/clock.ts';
-import type { Network, NetworkMessage } from './network.ts';
+import { ClientConnection, type ClientReplyCallback } from './client-connection.ts';
+import type { Network } from './network.ts';
 import type { ReplyValidator } from './reply-validator.ts';
-import type { Finding } from '../../checkers/finding.ts';
-import { createNodeViolation, type ProtocolWarningHandler } from './protocol-warnings.ts';
+import type { ProtocolWarningHandler } from './protocol-warnings.ts';
 
 /**
  * The default time that a client waits for a reply, as in Maelstrom. A workload can override it.
  */
 export const REPLY_TIMEOUT_MS = 5000;
-
-/**
- * Called once per request, with the reply and any protocol violation in it. After a timeout,
- * `reply` is `undefined` and `violation` describes the last message that matched no request, if
- * there was one.
- */
-export type ClientReplyCallback = (reply?: Body, violation?: Finding) => void;
-
-interface PendingRequest {
-  dest: EndpointId;
-  body: Body;
-  timer: TimerHandle;
-  settle: ClientReplyCallback;
-}
 
 interface ClientEnvironment {
   network: Network;
@@ -32,23 +17,19 @@ interface ClientEnvironment {
   warn: ProtocolWarningHandler;
 }
 
-/**
- * A Maelstrom-style client that sends requests to nodes and matches their replies by `in_reply_to`.
- */
+/** A Maelstrom-style client on the test's network, whose requests can time out. */
 export class TestClient {
   readonly id: EndpointId;
   readonly #environment: ClientEnvironment;
-  readonly #pendingRequests = new Map<number, PendingRequest>();
-  /** The IDs of requests that timed out. A late reply to one of these doesn't cause a warning. */
-  readonly #timedOutIds = new Set<number>();
-  #lastMsgId = 0;
-  /** The finding for the last message that matched no pending request. */
-  #lastUnmatchedReply: Finding | undefined;
+  readonly #connection: ClientConnection;
+  readonly #timers = new Set<TimerHandle>();
 
   constructor(id: EndpointId, environment: ClientEnvironment) {
+    const { network, checkReply, warn } = environment;
     this.id = id;
     this.#environment = environment;
-    environment.network.attach(id, (message) => this.#receive(message));
+    this.#connection = new ClientConnection(id, checkReply, warn);
+    network.attach(id, ({ src, body }) => void this.#connection.receive(src, body));
   }
 
   /**
@@ -57,19 +38,18 @@ export class TestClient {
    */
   request(dest: EndpointId, body: Body, timeoutMs: number, onComplete: ClientReplyCallback): void {
     const { clock, network } = this.#environment;
-    const msgId = ++this.#lastMsgId;
-    const timer = clock.setTimeout(() => {
-      this.#pendingRequests.delete(msgId);
-      this.#timedOutIds.add(msgId);
-      onComplete(undefined, this.#lastUnmatchedReply);
-    }, timeoutMs);
-    const bodyWithId = { ...body, msg_id: msgId };
-    this.#pendingRequests.set(msgId, { dest, body: bodyWithId, timer, settle: onComplete });
-    network.send(this.id, dest, bodyWithId);
+    const timer = clock.setTimeout(() => this.#connection.timeOut(request.msg_id), timeoutMs);
+    this.#timers.add(timer);
+    const request = this.#connection.request(dest, body, (reply, violation) => {
+      this.#timers.delete(timer);
+      clock.clearTimeout(timer);
+      onComplete(reply, violation);
+    });
+    network.send(this.id, dest, request);
   }
 
   isWaitingFor(node: EndpointId): boolean {
-    return [...this.#pendingRequests.values()].some(({ dest }) => dest === node);
+    return this.#connection.isWaitingFor(node);
   }
 
   /**
@@ -78,46 +58,10 @@ export class TestClient {
    */
   disconnect(): void {
     const { clock, network } = this.#environment;
-    for (const { timer } of this.#pendingRequests.values()) clock.clearTimeout(timer);
-    this.#pendingRequests.clear();
+    for (const timer of this.#timers) clock.clearTimeout(timer);
+    this.#timers.clear();
+    this.#connection.close();
     network.detach(this.id);
-  }
-
-  #receive({ src, body }: NetworkMessage): void {
-    const msgId = body.in_reply_to as number;
-    const request = this.#pendingRequests.get(msgId);
-    if (!request) return this.#handleUnmatchedReply(src, body);
-    const { clock, checkReply } = this.#environment;
-    this.#pendingRequests.delete(msgId);
-    clock.clearTimeout(request.timer);
-    request.settle(
-      body,
-      checkReply({ src: this.id, dest: request.dest, body: request.body }, body),
-    );
-  }
-
-  /**
-   * Ignores a message that matches no pending request, as Maelstrom's clients do. Records a warning
-   * unless the message is a late reply.
-   */
-  #handleUnmatchedReply(node: EndpointId, body: Body): void {
-    const { in_reply_to: msgId } = body;
-    if (this.#timedOutIds.delete(msgId as number)) return;
-    const isDuplicate =
-      Number.isInteger(msgId) && 0 < Number(msgId) && Number(msgId) <= this.#lastMsgId;
-    const isMissing = msgId === undefined || msgId === null;
-    const description = isDuplicate
-      ? `replied to request ${msgId} from ${this.id} more than once: ${quote(body)}`
-      : `sent ${quote(body)} to ${this.id}, but ${isMissing ? 'in_reply_to is missing' : `${this.id} sent no request with msg_id ${quote(msgId)}`}`;
-    const advice =
-      'Send exactly one reply per request, and set in_reply_to to the msg_id of the request.';
-    this.#lastUnmatchedReply = createNodeViolation(
-      isDuplicate ? 'answered twice' : 'no question',
-      node,
-      description,
-      advice,
-    );
-    this.#environment.warn(node, this.#lastUnmatchedReply);
   }
 }
 
