@@ -3,6 +3,7 @@ import type { EndpointId } from '../../../node/wire/message.ts';
 import type { Finding } from '../../checkers/finding.ts';
 import { createNodeViolation } from '../network/protocol-warnings.ts';
 import { validateView } from './validate-view.ts';
+import { captureView, checkInvariant, checkTransitionInvariant } from './view-checks.ts';
 
 /** A node whose machine snapshot the monitor can read. */
 interface MonitoredNode {
@@ -88,18 +89,18 @@ export class InvariantMonitor {
       if (!isRunning || !snapshot) {
         if (this.#lastObserved.delete(id)) changedNodeId = id;
       } else if (before?.snapshot !== snapshot) {
-        const view = this.#view.node(snapshot as never);
-        const isSame = before !== undefined && areViewsEqual(before.view, view);
-        this.#lastObserved.set(id, { node, snapshot, view: isSame ? before.view : view });
-        if (isSame) continue;
+        const view = captureView(this.#view, snapshot, before?.view);
+        this.#lastObserved.set(id, { node, snapshot, view });
+        if (view === before?.view) continue;
         changedNodeId = id;
-        const description = before && this.#view.transitionInvariant?.(before.view, view);
-        if (description)
-          transitionViolation ??= createInvariantViolation(id, description, `${id} ${description}`);
+        const name = before && checkTransitionInvariant(this.#view, id, before.view, view);
+        if (name)
+          transitionViolation ??= createInvariantViolation(id, name.slice(id.length + 1), name);
       }
     }
     if (changedNodeId !== undefined) {
-      const problem = this.#view.invariant?.(
+      const problem = checkInvariant(
+        this.#view,
         [...this.#lastObserved].map(([id, { view }]) => ({ ...view, id })),
       );
       this.#stateViolation =
@@ -109,9 +110,4 @@ export class InvariantMonitor {
     }
     return transitionViolation ?? this.#stateViolation;
   }
-}
-
-function areViewsEqual(a: NodeView, b: NodeView): boolean {
-  const names = Object.keys(b) as (keyof NodeView)[];
-  return names.length === Object.keys(a).length && names.every((name) => a[name] === b[name]);
 }

@@ -27,6 +27,15 @@ export class StateScope {
   }
 }
 
+/** Data in which two references to one object differ from references to two equal objects. */
+export class WithSharing {
+  readonly data: unknown;
+
+  constructor(data: unknown) {
+    this.data = data;
+  }
+}
+
 /** Rejects a value. The serializer adds the value's location while the error propagates. */
 export class IncomparableValue extends Error {
   /** The path of the value within its scope so far, such as `.cache.entries[0]`. */
@@ -54,7 +63,8 @@ export function serializeState(
   replacer?: StatePropertyReplacer,
   rename?: StateStringRenamer,
 ): string {
-  return new StateWriter(replacer, rename).write(value);
+  const writer = new StateWriter(replacer, rename);
+  return writer.write(value) + writer.sharedTexts.toSorted().join();
 }
 
 const objectIds = new WeakMap<object, number>();
@@ -69,10 +79,14 @@ export const identifyLoosely: Identify = (value) => {
 };
 
 class StateWriter {
+  /** The repeated objects, if `rename` is set. It changes the order, and with it the positions. */
+  readonly sharedTexts: string[] = [];
   readonly #replacer: StatePropertyReplacer | undefined;
   readonly #rename: StateStringRenamer | undefined;
   /** The objects that contain the current value, outermost first. Used to detect cycles. */
   readonly #ancestors: unknown[] = [];
+  /** The position of each object that was written since a `WithSharing` began. */
+  #positions: Map<object, number> | undefined;
   #identify = identifyLoosely;
 
   constructor(replacer?: StatePropertyReplacer, rename?: StateStringRenamer) {
@@ -99,7 +113,11 @@ class StateWriter {
   #writeObject(value: object): string {
     if (typeof value === 'function')
       return this.#writeStandIn(value, 'code') + this.#writeProperties(value, Object.keys(value));
-    if (Array.isArray(value)) return this.#writeArray(value);
+    if (Array.isArray(value)) return this.#markShared(value, this.#writeArray(value));
+    if (value instanceof WithSharing) {
+      this.#positions = new Map();
+      return this.write(value.data);
+    }
     if (value instanceof StateScope) return this.#writeScope(value);
     if (isActor(value)) return this.#writeStandIn(value, 'actor');
     if (isActorLogic(value)) return this.#writeStandIn(value, 'code');
@@ -107,8 +125,17 @@ class StateWriter {
     if (snapshot) return `snapshot${this.write(snapshot)}`;
     const prototype = Object.getPrototypeOf(value) as object | null;
     if (prototype === Object.prototype || prototype === null)
-      return this.#writeProperties(value, Reflect.ownKeys(value));
-    return this.#writeInstance(value, prototype);
+      return this.#markShared(value, this.#writeProperties(value, Reflect.ownKeys(value)));
+    return this.#markShared(value, this.#writeInstance(value, prototype));
+  }
+
+  /** Adds a reference to the first occurrence of an object to its text, unless this is the first. */
+  #markShared(value: object, text: string): string {
+    const position = this.#positions?.get(value);
+    if (position === undefined) this.#positions?.set(value, this.#positions.size);
+    else if (this.#rename) this.sharedTexts.push(text);
+    else return `@${position}${text}`;
+    return text;
   }
 
   #writeArray(items: readonly unknown[]): string {
@@ -121,12 +148,12 @@ class StateWriter {
   #writeInstance(value: object, prototype: object): string {
     // The tag also identifies built-in objects of another realm, such as a test runner's sandbox.
     const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
-    const { name, isClass, hasPrivateFields } = describePrototype(prototype);
+    const { name, isClass } = describePrototype(prototype);
     const { toJSON } = value as { toJSON?: unknown };
     const keys = Reflect.ownKeys(value).filter((key) => tag !== 'Error' || key !== 'stack');
     let contents = isClass ? '' : this.write(prototype);
     if (typeof toJSON === 'function') contents += this.write(toJSON.call(value));
-    else if (hasPrivateFields) return this.#writeStandIn(value, 'opaque');
+    else if (hasPrivateFields(prototype)) return this.#writeStandIn(value, 'opaque');
     if (tag === 'Set' || tag === 'Map') contents += this.#writeItems(value as [], !!this.#rename);
     else if (tag === 'RegExp') contents += JSON.stringify(String(value));
     else if (tag === 'ArrayBuffer') contents += new Uint8Array(value as ArrayBuffer).join();
@@ -227,6 +254,10 @@ function describePrototype(prototype: object): PrototypeDescription {
   prototypeDescriptions.set(prototype, description);
   return description;
 }
+
+/** Returns whether objects with this prototype have state in private fields. */
+export const hasPrivateFields = (prototype: object): boolean =>
+  describePrototype(prototype).hasPrivateFields;
 
 /** Returns whether a class accesses a private member that is neither a method nor static. */
 function declaresPrivateField(source: string): boolean {

@@ -83,6 +83,8 @@ export class SimulatedNode {
   #timers: PausableClock | undefined;
   #actors: ActorTracker | undefined;
   #isRunning = false;
+  /** How often node code has read the clock. Counted only if `onUse` is set. */
+  clockReads = 0;
 
   constructor(options: SimulatedNodeOptions) {
     installGlobalFakes(); // Route the global clock, random, and timer functions to the node's sandbox.
@@ -99,6 +101,11 @@ export class SimulatedNode {
   /** The machine's current snapshot, or its last snapshot if the node has stopped. */
   get snapshot(): { value: unknown; context: unknown } | undefined {
     return this.#host?.actor?.getSnapshot();
+  }
+
+  /** The contexts of the running actors. */
+  get contexts(): unknown[] {
+    return this.#actors?.actors.map((actor) => actor.getSnapshot().context) ?? [];
   }
 
   /** The node's wall-clock time, in milliseconds since the Unix epoch. */
@@ -151,8 +158,8 @@ export class SimulatedNode {
 
   /** Starts or restarts the node. The node is idle until it receives `init`. */
   start(): void {
-    const { getSkewMs, soon, send, log, onEnd, inspect, onActor, onOutsideWork, onUse } =
-      this.#options;
+    const { getSkewMs, soon, send, log, onEnd, inspect, onActor, onOutsideWork } = this.#options;
+    const onUse = this.#options.onUse && ((use: SandboxUsage) => this.#recordUse(use));
     const seed = this.#options.generateSeed();
     const timers = new PausableClock(this.#time, (callback) => {
       try {
@@ -250,6 +257,11 @@ export class SimulatedNode {
     runInSandbox(this.#sandbox, () => this.#host?.stop());
     this.#timers?.end();
     this.disk?.crash();
+  }
+
+  #recordUse(use: SandboxUsage): void {
+    if (use === 'clock') this.clockReads++;
+    this.#options.onUse?.(use);
   }
 
   #loadProgram(sandbox: NodeSandbox): NodeProgram {

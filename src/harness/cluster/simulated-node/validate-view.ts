@@ -11,11 +11,10 @@ const TRANSITION_INVARIANT_EXAMPLE =
 /** Maps each deprecated view function to its current name. */
 const DEPRECATED_NAMES = { problem: 'invariant', misstep: 'transitionInvariant' };
 
-/** Returns whether a view defines an invariant, under its current or deprecated name. */
+/** Validates a view, and returns whether it defines an invariant. */
 export function hasInvariants(view: View<never>): boolean {
-  return Object.entries(DEPRECATED_NAMES)
-    .flat()
-    .some((name) => Reflect.get(view, name));
+  const { invariant, transitionInvariant } = validateView(view);
+  return Boolean(invariant ?? transitionInvariant);
 }
 
 /** An example of each view function, for error messages. */
@@ -32,13 +31,26 @@ const EXAMPLES = {
     "(name, member) => (name === 'nodeIds' ? new Set(member) : name === 'random' ? undefined : member)",
 };
 
+function warnAboutUnknownProperties(view: View<never>): void {
+  const known = Object.keys(EXAMPLES).filter((name) => !Object.hasOwn(DEPRECATED_NAMES, name));
+  for (const name of Object.keys(view)) {
+    if (Object.hasOwn(EXAMPLES, name)) continue;
+    // oxlint-disable-next-line no-console -- this also runs in the browser and in test runners
+    console.warn(
+      `Warning: view.${name} is ignored. The properties of a view are ${known.join(', ')}.`,
+    );
+  }
+}
+
 /**
  * Validates a module's `view` export and returns a cached copy. The copy resolves deprecated names
- * and rethrows errors as `UsageError`s that name the failing function.
+ * and rethrows errors as `UsageError`s that name the failing function. Logs a warning for each
+ * unknown property, because a misspelled invariant would never run.
  */
 export function validateView(view: View<never>): View<never> {
   const validated = validatedViews.get(view) ?? { ...view };
   if (validatedViews.has(view)) return validated;
+  warnAboutUnknownProperties(view);
   for (const [name, example] of Object.entries(EXAMPLES)) {
     const viewFunction: unknown = Reflect.get(view, name);
     if (!viewFunction && name !== 'node') {
