@@ -1,4 +1,5 @@
 import { type Static, Type } from 'typebox';
+import { getOptionDefaults } from '../../node/api/define-node.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { createPositiveOption } from '../utils/option-schemas.ts';
 import { formatCountedNoun, formatWordList } from '../utils/format.ts';
@@ -91,6 +92,8 @@ export const boundsSchema = Type.Object(
 
 /** Limits on the state space that the model checker explores. */
 export type Bounds = Static<typeof boundsSchema>;
+
+export const DEFAULT_BOUNDS = getOptionDefaults(boundsSchema) as Bounds;
 
 /**
  * Rejects bounds that would have no effect.

@@ -5,9 +5,9 @@ import { enableAsyncSandboxes } from '../cluster/sandbox/async-sandbox.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { type Bounds, checkBounds } from './bounds.ts';
 import { findUnboundedCounter } from './find-unbounded-counter.ts';
-import { type PreparedSearch, prepareSearch } from './prepare.ts';
-import type { ModelCheckResult, RunningSearch } from './result.ts';
-import { type CheckerSettings, SearchAttempt, type SearchPlan } from './search-attempt.ts';
+import { INITIAL_MODE, type PreparedSearch, prepareSearch } from './prepare.ts';
+import type { CheckerSettings, ModelCheckResult, RunningSearch } from './result.ts';
+import { SearchAttempt, type SearchPlan } from './search-attempt.ts';
 import type { StateSearch } from './search/state-search.ts';
 
 /** Maximum number of traces that are replayed to detect hidden state. */
@@ -48,7 +48,7 @@ export class ModelChecker {
       .send({ type: 'any' });
     this.#settings = { program, workload, bounds, maxSampledTraces };
     this.#plan = {
-      mode: { countsTime: false, mergesMore: true },
+      mode: INITIAL_MODE,
       removes: isReduced && bounds.links === 'unordered' ? 'all' : 'none',
       wrongAssumptions: 0,
     };

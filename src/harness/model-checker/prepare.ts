@@ -1,8 +1,9 @@
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import type { IdCounters } from '../cluster/simulated-node/simulated-node.ts';
 import { validateView } from '../cluster/simulated-node/validate-view.ts';
+import { createInitRequest } from '../cluster/node-setup.ts';
+import { getReplyTimeoutMs } from '../runner/worker.ts';
 import { parseScenario } from '../player/branches.ts';
 import { getScenarioOperations } from '../stepper/step.ts';
 import { Stepper } from '../stepper/stepper.ts';
@@ -11,22 +12,23 @@ import { formatOperationText } from '../stepper/operation-text.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { TransitionFunction } from './model/transition-function.ts';
 import type { Bounds } from './bounds.ts';
-import { createInitialClusterState, createFinalReadChecker } from './properties/model-stepper.ts';
+import { FinalReadChecker } from './properties/final-reads.ts';
+import { createInitialClusterState, type Model } from './properties/model-stepper.ts';
 import { ClientHistories } from './properties/client-histories.ts';
 import { getFinalReads, selectOperations } from './operations.ts';
 import { Invariants } from './properties/invariants.ts';
 import { NetworkModel } from './search/network-model.ts';
 import type { ObsoleteMessages } from './search/obsolete-messages.ts';
-import { type ClusterModel, StateSearch } from './search/state-search.ts';
+import { StateSearch } from './search/state-search.ts';
 import { StubbornLinks } from './search/stubborn-links.ts';
-import { ModelNode } from './model/model-node.ts';
+import { ModelNode, type NodeMode } from './model/model-node.ts';
 import { type PermutedFingerprints, Symmetry } from './model/symmetry.ts';
 
 /**
  * Controls which states are merged. The search starts with the coarsest mode and restarts in a
  * finer one if necessary.
  */
-export interface SearchMode extends IdCounters {
+export interface SearchMode extends NodeMode {
   /** Whether the clock is part of a node's state. Required if nodes read the clock. */
   countsTime: boolean;
   /**
@@ -35,6 +37,10 @@ export interface SearchMode extends IdCounters {
    */
   mergesMore: boolean;
 }
+
+export const INITIAL_MODE: SearchMode = { countsTime: false, mergesMore: true };
+
+const NO_FAULTS = { drops: 0, doubles: 0, kills: 0, emptyDisks: false, stayDown: false };
 
 export type PreparedSearch = ReturnType<typeof prepareSearch>;
 
@@ -50,26 +56,31 @@ export function prepareSearch(
   bounds: Bounds,
   mode: SearchMode,
 ) {
+  if (program.startSidecar) {
+    throw new UsageError(
+      "The model checker doesn't support durable actors. Use `maelstate explore -w actors` to test this node.",
+    );
+  }
   const { countsTime, mergesMore } = mode;
   const { links, script } = bounds;
   const view = program.view && validateView(program.view);
   const [start = `start ${bounds.nodeCount}`, ...scriptSteps] = parseScenario(script ?? '');
   const initialSteps = [start, ...scriptSteps];
-  const { nodes, topology } = new Stepper(createMachineTarget(program, workload), initialSteps);
+  // There is only one path to the initial state, so live nodes check the invariants along it.
+  const stepper = new Stepper(createMachineTarget(program, workload));
+  let startupViolation: string | undefined;
+  for (const step of initialSteps) {
+    stepper.choose(step);
+    startupViolation ??= stepper.violation?.name;
+  }
+  const { nodes, topology } = stepper;
   const ids = nodes.map(({ id }) => id);
   // Each node gets its own module instance, as it would in a separate process.
   const programs = ids.map(() => program.another?.() ?? program);
   const create = (node: number, nodeProgram = programs[node]!) => {
     const id = ids[node]!;
-    const setUp = workload.setUp?.(id, topology);
-    const init = { type: 'init', msg_id: 1, node_id: id, node_ids: ids };
-    return new ModelNode(
-      id,
-      node + 1,
-      nodeProgram,
-      setUp ? [init, { ...setUp, msg_id: 2 }] : [init],
-      mode,
-    );
+    const requests = [createInitRequest(id, ids), workload.setUp?.(id, topology) ?? []].flat();
+    return new ModelNode(id, node + 1, nodeProgram, requests, mode, workload.replies);
   };
   const symmetry = view?.symmetry && new Symmetry(view, ids.length);
   const transitions = new TransitionFunction((node) => create(node), view, countsTime, symmetry);
@@ -90,20 +101,14 @@ export function prepareSearch(
   );
   const finalReads = getFinalReads(workload, ids.length);
   const histories = new ClientHistories(transitions, workload, operations, finalReads);
-  const model: ClusterModel & { clients: ClientHistories } = {
+  const model: Model = {
     behavior: transitions,
     networks,
     clients: histories,
   };
-  const finalReadEvents = finalReads.flatMap((_, node) =>
-    histories.getRequestEvents(operations.length + node, node),
-  );
-  const requestEvents = [...operations.keys()].flatMap((index) =>
-    histories.getRequestEvents(index, 0),
-  );
-  const requests = [...requestEvents, ...finalReadEvents].map(
-    (event) => transitions.getMessage(event).body,
-  );
+  const requests = [...histories.operations.keys()]
+    .flatMap((operation) => histories.getRequestEvents(0, operation, 0))
+    .map((event) => transitions.getMessage(event).body);
   assertAcceptsRequests(
     program,
     workload,
@@ -122,7 +127,9 @@ export function prepareSearch(
     return transitions.getTransition(launch, transitions.getUnstartedState(node)).sent !== 0;
   });
   const finalReadChecker =
-    finalReads.length > 0 ? createFinalReadChecker(model, ids, finalReadEvents) : undefined;
+    finalReads.length > 0
+      ? new FinalReadChecker(model, ids, getReplyTimeoutMs(workload))
+      : undefined;
   // After a restart, real IDs repeat. The other cases would need more bookkeeping in the replay.
   const canRenumber = bounds.kills === 0 && scriptSteps.length === 0 && !stubborn;
   /** Returns the finer mode that the nodes' behavior so far requires, if this one is too coarse. */
@@ -130,19 +137,26 @@ export function prepareSearch(
     const { usage } = transitions;
     if (usage.has('clock') && !countsTime) return { ...mode, countsTime: true };
     if (usage.has('actor IDs') && !mode.countsActorIds) return { ...mode, countsActorIds: true };
+    if (usage.has('mutation')) return { ...mode, countsSharing: true };
     const needsRealIds = usage.has('message IDs') || (usage.has('requests') && !canRenumber);
     return needsRealIds && !mode.countsMessageIds ? { ...mode, countsMessageIds: true } : undefined;
   };
   return {
     getRequiredMode,
     initialSteps,
+    startupViolation,
+    start: cluster,
     ids,
     create,
     model,
     sendsOnStart,
+    finalReads: finalReadChecker,
     operations: operations.map((operation) => formatOperationText(workload, operation)),
     createSearch: (obsolete?: ObsoleteMessages) =>
       new StateSearch(model, cluster, bounds, stubborn, obsolete),
+    /** Returns a search without faults or a timer bound. `from` has no fault counts. */
+    createFaultFreeSearch: (from: Int32Array) =>
+      new StateSearch(model, Int32Array.from([...from, 0]), NO_FAULTS, stubborn),
     invariants: new Invariants({ model, view, finalReads: finalReadChecker }),
   };
 }

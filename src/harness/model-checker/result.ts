@@ -1,12 +1,24 @@
+import type { NodeProgram } from '../../node/api/define-node.ts';
+import type { Workload } from '../workloads/workload.ts';
+import type { Bounds } from './bounds.ts';
+
+/** What to check. It is the same in every search of a run. */
+export interface CheckerSettings {
+  program: NodeProgram;
+  workload: Workload;
+  bounds: Bounds;
+  maxSampledTraces: number;
+}
+
 /**
  * The reason that a search stopped.
  *
- * - `complete`: every reachable state was checked.
+ * - `complete`: every reachable state was checked, and every check passed.
  * - `problem`: a counterexample was found.
  * - `time`, `memory`: a resource limit was reached.
  * - `stopped`: the caller aborted the search.
  * - `endless`: a limit was reached, and the state space is infinite because nodes read the clock.
- * - `doubtful`: a counterexample didn't reproduce on live nodes.
+ * - `doubtful`: the search ended, but the evidence for a verdict is missing. See `doubt`.
  */
 export type SearchEndReason =
   | 'complete'
@@ -39,6 +51,10 @@ export interface ModelCheckResult extends SearchProgress {
    * bounds.
    */
   reductions: readonly string[];
+  /** Describes each check that ran. */
+  checks: readonly string[];
+  /** Describes the missing evidence if `end` is `doubtful`. */
+  doubt?: string;
   /** Whether nodes read the clock, so that the time is part of their state. */
   countsTime: boolean;
   /** The client operations, in the syntax of `--operations`. */
@@ -57,4 +73,21 @@ export interface ModelCheckResult extends SearchProgress {
   steps?: number;
   /** Whether no counterexample has fewer steps. */
   isShortest?: boolean;
+}
+
+const END_DESCRIPTIONS: Record<SearchEndReason, string> = {
+  complete: 'all interleavings within the bounds',
+  problem: 'stopped at the first violation',
+  time: 'time limit reached; increase --time-limit',
+  memory: 'memory limit reached; increase --memory',
+  stopped: 'interrupted',
+  doubtful: 'the evidence for a verdict is missing',
+  endless:
+    'limit reached: this node reads the clock, so its state space is infinite. Set --timers, or define view.counts',
+};
+
+/** Explains why a search ended. For the verdict UNKNOWN, this is the reason. */
+export function describeEnd({ end, doubt, counter }: ModelCheckResult): string {
+  if (!counter) return doubt ?? END_DESCRIPTIONS[end];
+  return `stopped: ${counter}, so the state space may be infinite. Set --timers, or define view.counts`;
 }

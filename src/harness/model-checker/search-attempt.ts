@@ -1,14 +1,17 @@
-import type { NodeProgram } from '../../node/api/define-node.ts';
 import { createMachineTarget } from '../stepper/machine-target.ts';
-import type { Workload } from '../workloads/workload.ts';
-import type { Bounds } from './bounds.ts';
+import type { Turns } from '../stepper/turns.ts';
 import { checkTraceDeterminism, checkSampledTraces } from './counterexample/check-determinism.ts';
-import { convertTraceToSteps, findScenarioViolation } from './counterexample/replay.ts';
+import {
+  findScenarioViolations,
+  type ReplayedViolation,
+  replayTrace,
+} from './counterexample/replay.ts';
+import { listChecks, listReductions } from './describe-search.ts';
 import type { PreparedSearch, SearchMode } from './prepare.ts';
 import { findNearestStuckState } from './properties/find-stuck-state.ts';
-import { settlesRoundRobin } from './properties/model-stepper.ts';
-import type { ModelCheckResult, SearchEndReason } from './result.ts';
-import { MAX_IDENTICAL_MESSAGES } from './search/network-model.ts';
+import { checkSettlingAfter, searchForSettling, settlesInRounds } from './properties/settling.ts';
+import type { Violation } from './properties/violation.ts';
+import type { CheckerSettings, ModelCheckResult, SearchEndReason } from './result.ts';
 import { ObsoleteMessages } from './search/obsolete-messages.ts';
 import type { StateSearch } from './search/state-search.ts';
 
@@ -16,11 +19,16 @@ type Counterexample = Required<
   Pick<ModelCheckResult, 'problem' | 'choices' | 'steps' | 'isShortest'>
 >;
 
-/**
- * Maximum number of states beyond the bounds to explore when checking whether a state can
- * stabilize.
- */
-const MAX_STATES_BEYOND_BOUNDS = 2000;
+/** The trace to a state, and what live nodes did when they followed it. */
+interface Replay {
+  choices: readonly string[];
+  /** The length of the trace in model checker steps. */
+  steps: number;
+  violations: readonly ReplayedViolation[];
+}
+
+/** The conclusion about a state from which the search found no path to a stable state. */
+type StuckStateVerdict = 'settles' | { counterexample: Counterexample } | { doubt: string };
 
 /** After this many wrong assumptions about obsolete messages, the search keeps all messages. */
 const MAX_WRONG_ASSUMPTIONS = 100;
@@ -30,14 +38,6 @@ const FIRST_VALIDATION = 1024;
 
 /** Maximum number of states in the unreduced search for the shortest trace to a known deadlock. */
 const MAX_STATES_TO_SHORTEN = 200_000;
-
-/** What to check. It is the same in every attempt. */
-export interface CheckerSettings {
-  program: NodeProgram;
-  workload: Workload;
-  bounds: Bounds;
-  maxSampledTraces: number;
-}
 
 /** The reductions that an attempt uses, and what earlier attempts found. */
 export interface SearchPlan {
@@ -58,7 +58,7 @@ export class SearchAttempt {
   readonly #plan: Readonly<SearchPlan>;
   readonly #settings: CheckerSettings;
   readonly #obsolete: ObsoleteMessages | undefined;
-  /** Whether a replay has found no violation. */
+  /** Whether a replay has contradicted the search. */
   #hasFailedReplay = false;
 
   constructor(prepared: PreparedSearch, plan: Readonly<SearchPlan>, settings: CheckerSettings) {
@@ -77,8 +77,15 @@ export class SearchAttempt {
   /** Runs the search incrementally. */
   *run(): Generator<void, SearchOutcome> {
     const { search } = this;
-    const { invariants, model, getRequiredMode } = this.#prepared;
-    const { mode, deadlock } = this.#plan;
+    const { invariants, getRequiredMode, startupViolation, initialSteps, finalReads } =
+      this.#prepared;
+    const { deadlock } = this.#plan;
+    if (startupViolation !== undefined) {
+      const replay = { choices: initialSteps, steps: 0 };
+      return {
+        result: this.createResult('problem', this.#toCounterexample(replay, startupViolation)),
+      };
+    }
     for (let state = 0, nextValidation = FIRST_VALIDATION; ; state++) {
       while (state === search.count && !search.isComplete) {
         search.expand();
@@ -88,25 +95,25 @@ export class SearchAttempt {
       if (requiredMode) return this.#retryWith({ mode: requiredMode });
       if (state === search.count) return yield* this.#checkCompleteSearch();
       if (deadlock && state > MAX_STATES_TO_SHORTEN) return { result: deadlock };
-      const violation = invariants.findViolation(search.read(state).subarray(0, -1));
+      const violation = invariants.findViolation(this.#readCluster(state));
       if (!violation && state !== nextValidation) continue;
       if (state === nextValidation) nextValidation *= 2;
       const retry = yield* this.#retryIfUnsound();
       if (retry) return retry;
       if (!violation) continue;
-      const counterexample = this.#replay(state, violation.text);
-      if (counterexample && this.#obsolete?.hasRemoved && violation.isDeadlock) {
+      const counterexample = this.#confirm(state, violation);
+      if (counterexample && this.#obsolete?.hasRemoved && violation.kind === 'deadlock') {
         const found = this.createResult('problem', { ...counterexample, isShortest: false });
         return this.#retryWith({ removes: 'none', deadlock: found });
       }
       if (counterexample) return { result: this.createResult('problem', counterexample) };
+      this.#hasFailedReplay = true;
       const retryAfterReplay = yield* this.#retryIfUnsound();
       if (retryAfterReplay) return retryAfterReplay;
-      if (invariants.defersFinalReads) {
-        return mode.mergesMore && model.networks.hasMerged
-          ? this.#retryWith({ mode: { ...mode, mergesMore: false } })
-          : { result: this.createResult('doubtful') };
-      }
+      if (!finalReads || invariants.defersFinalReads)
+        return this.#refineOrDoubt(
+          `a suspected violation did not reproduce on replay (${violation.text})`,
+        );
       invariants.defersFinalReads = true;
       state--; // Recheck this state, because it may violate another invariant.
     }
@@ -114,6 +121,14 @@ export class SearchAttempt {
 
   #retryWith(changes: Partial<SearchPlan>): SearchOutcome {
     return { next: { ...this.#plan, ...changes } };
+  }
+
+  /** Returns the plan for a search that merges fewer messages if there is one, or else gives up. */
+  #refineOrDoubt(doubt: string): SearchOutcome {
+    const { mode } = this.#plan;
+    return mode.mergesMore && this.#prepared.model.networks.hasMerged
+      ? this.#retryWith({ mode: { ...mode, mergesMore: false } })
+      : { result: this.createResult('doubtful', { doubt }) };
   }
 
   /** Returns the next plan if the search so far relies on a wrong assumption. */
@@ -139,138 +154,152 @@ export class SearchAttempt {
     const retry = yield* this.#retryIfUnsound();
     if (retry) return retry;
     const { search } = this;
-    const { invariants, model, ids } = this.#prepared;
-    const isSettled = (cluster: Int32Array) => invariants.isSettled(cluster);
+    const { invariants, model } = this.#prepared;
     // In a reduced search, few states stand for many.
     const size = this.#obsolete?.hasRemoved ? search.transitions : search.count;
     checkSampledTraces(this.#replayContext, Math.min(this.#settings.maxSampledTraces, 10 + size));
+    const verdicts = new Map<number, StuckStateVerdict>();
+    const examine = (state: number) => this.#examineStuckState(state);
     const stuck = yield* findNearestStuckState({
       search,
-      isSettled,
-      settlesBeyond: (state) =>
-        settlesRoundRobin(model, ids, search.read(state).subarray(0, -1), isSettled) ||
-        !this.#replay(state) ||
-        this.#canStabilize(state),
+      isSettled: (cluster) => invariants.isSettled(cluster),
+      *settlesBeyond(state) {
+        const verdict = verdicts.get(state) ?? (yield* examine(state));
+        if (verdict !== 'settles') verdicts.set(state, verdict);
+        return verdict === 'settles';
+      },
     });
     const finalRetry = yield* this.#retryIfUnsound();
     if (finalRetry) return finalRetry;
-    const counterexample = stuck === undefined ? undefined : this.#replay(stuck);
-    return { result: this.createResult(counterexample ? 'problem' : 'complete', counterexample) };
-  }
-
-  /**
-   * Returns whether a stable state is reachable without faults and with unlimited timers. Gives up
-   * after `MAX_STATES_BEYOND_BOUNDS` states.
-   */
-  #canStabilize(state: number): boolean {
-    const { search } = this;
-    const { invariants } = this.#prepared;
-    const faultFreeSearch = search.createFaultFreeSearch(state);
-    for (let stateId = 0; stateId < MAX_STATES_BEYOND_BOUNDS; stateId++) {
-      while (stateId === faultFreeSearch.count && !faultFreeSearch.isComplete)
-        faultFreeSearch.expand();
-      if (stateId === faultFreeSearch.count) return false;
-      if (invariants.isSettled(faultFreeSearch.read(stateId).subarray(0, -1))) return true;
+    // The nearest stuck state comes first. If it is doubtful, a deeper one may be definite.
+    const found = [verdicts.get(stuck ?? -1) ?? [], ...verdicts.values()].flat();
+    for (const [index, verdict] of found.entries()) {
+      if (typeof verdict !== 'object' || !('counterexample' in verdict)) continue;
+      const { counterexample } = verdict;
+      const isShortest = counterexample.isShortest && index === 0;
+      return { result: this.createResult('problem', { ...counterexample, isShortest }) };
     }
-    return false;
+    const [nearest] = found;
+    if (typeof nearest === 'object' && 'doubt' in nearest)
+      return this.#refineOrDoubt(nearest.doubt);
+    const doubt = model.clients.missingEvidence;
+    return {
+      result: doubt ? this.createResult('doubtful', { doubt }) : this.createResult('complete'),
+    };
   }
 
-  createResult(end: SearchEndReason, counterexample?: Counterexample): ModelCheckResult {
-    const { search } = this;
+  /** Continues from a state beyond the bounds, with the cheapest methods first. */
+  *#examineStuckState(state: number): Turns<StuckStateVerdict> {
+    const { program, workload, bounds } = this.#settings;
+    const cluster = this.#readCluster(state).slice();
+    if (settlesInRounds(this.#prepared, cluster)) return 'settles';
+    const replay = this.#replay(state);
+    this.#hasFailedReplay ||= !replay?.violations.length;
+    if (replay?.violations.length === 0) return 'settles';
+    const inSearch = yield* searchForSettling(this.#prepared, cluster);
+    if (inSearch === 'settles') return 'settles';
+    if (!replay) return { doubt: 'a state that seems stuck did not reproduce on replay' };
+    const violation =
+      replay.violations.find(({ kind }) => kind !== 'wait') ?? replay.violations[0]!;
+    if (violation.kind === 'wait') {
+      // The state in the search may lack a message that a reduction has removed.
+      const afterReplay = yield* checkSettlingAfter(
+        program,
+        workload,
+        replay.choices,
+        bounds.links,
+      );
+      this.#hasFailedReplay ||= afterReplay === 'settles';
+      if (afterReplay === 'settles') return 'settles';
+      if (!violation.isDefinite && inSearch !== 'stuck' && afterReplay !== 'stuck')
+        return { doubt: `${violation.text}, but no state repeats, so the wait may still end` };
+    }
+    return { counterexample: this.#toCounterexample(replay, violation.text) };
+  }
+
+  createResult(
+    end: SearchEndReason,
+    details?: Counterexample | { doubt: string },
+  ): ModelCheckResult {
     const { ids, operations, invariants } = this.#prepared;
-    const { count: states, transitions, depth } = search;
+    const { count: states, transitions, depth, hasMergedStates } = this.search;
+    const hasRemovedMessages = this.#obsolete?.hasRemoved === true;
     return {
       end,
       nodeCount: ids.length,
-      reductions: this.#reductions,
+      reductions: listReductions(this.#settings, this.#prepared, {
+        hasRemovedMessages,
+        hasMergedStates,
+      }),
+      checks: listChecks(this.#settings, this.#prepared),
       countsTime: this.#plan.mode.countsTime,
       operations,
       states,
       transitions,
       depth,
       achieved: invariants.achieved,
-      ...counterexample,
+      ...details,
     };
   }
 
-  get #reductions(): string[] {
-    const { search } = this;
-    const { sendsOnStart, model } = this.#prepared;
-    const { behavior, networks } = model;
-    const canSync = this.#settings.program.stores && this.#settings.bounds.kills > 0;
-    // Stubborn links merge identical messages regardless of the timer bound.
-    const hint =
-      this.#settings.bounds.links === 'stubborn'
-        ? ''
-        : ' (disable with a timer bound, such as --timers 3)';
-    const reductions = [
-      sendsOnStart &&
-        'Messages that nodes send at initial startup are delivered before the search begins',
-      this.#obsolete?.hasRemoved === true &&
-        'Obsolete messages, which can no longer have an effect, are removed',
-      networks.hasMerged &&
-        `A message that a timer resends is merged with an identical message in flight${hint}`,
-      networks.hasHitMessageLimit &&
-        `A link holds at most ${MAX_IDENTICAL_MESSAGES} identical messages at a time${hint}`,
-      (behavior.hasAbstraction || search.hasMergedStates) &&
-        "States that are equivalent under the view's `counts` or `symmetry` are merged",
-      behavior.usage.has('random') && 'Each node start uses one fixed sequence of random numbers',
-      behavior.usage.has('requests') && 'Request IDs are renumbered, because no node reads them',
-      this.#plan.mode.countsTime &&
-        'Clocks advance in large steps, so most instants between two timers are skipped',
-      canSync &&
-        'Nodes are never killed before a disk write has synced (`maelstate explore` tests this)',
-    ];
-    return reductions.filter((reduction) => reduction !== false);
+  /** Returns a state without its fault counts. */
+  #readCluster(state: number): Int32Array {
+    return this.search.read(state).subarray(0, -1);
   }
 
   get #replayContext() {
     const { search } = this;
     const { create, model } = this.#prepared;
-    return {
-      search,
-      create,
-      behavior: model.behavior,
-      load: () => this.#settings.program.another?.(),
-    };
+    const { program } = this.#settings;
+    return { search, create, behavior: model.behavior, load: () => program.another?.() };
+  }
+
+  /** Returns a counterexample if fresh nodes show the same kind of violation as the search. */
+  #confirm(state: number, suspected: Violation): Counterexample | undefined {
+    checkTraceDeterminism(this.search.getTrace(state), this.#replayContext);
+    const replay = this.#replay(state, suspected);
+    const matches = replay?.violations.filter(
+      ({ kind }) => kind === suspected.kind || (kind === 'loop' && suspected.kind === 'history'),
+    );
+    const shown = matches?.find(({ text }) => text === suspected.text) ?? matches?.[0];
+    return shown && this.#toCounterexample(replay!, shown.text);
   }
 
   /**
-   * Replays the trace to a state on fresh nodes. Returns a counterexample if a violation occurs in
-   * that state or after faults stop.
+   * Replays the trace to a state on fresh nodes, and lets them continue without faults. Returns
+   * `undefined` if they don't reach that state.
    *
-   * @param expected The violation that the search found.
+   * @param suspected The violation that the search found, unless the state only seems stuck.
    */
-  #replay(state: number, expected?: string): Counterexample | undefined {
+  #replay(state: number, suspected?: Violation): Replay | undefined {
     const { search } = this;
-    const { initialSteps, model } = this.#prepared;
+    const { program, workload, bounds } = this.#settings;
+    const { initialSteps, model, invariants } = this.#prepared;
     const { behavior, networks, clients: histories } = model;
     const steps = search.getTrace(state);
-    if (expected !== undefined) checkTraceDeterminism(steps, this.#replayContext);
     const waiting = [...networks.getMessages(search.read(state).at(-3) as number)];
     const trace = {
       start: search.read(0),
       steps,
-      waiting: this.#settings.bounds.links === 'latest' ? waiting : undefined,
+      waiting: bounds.links === 'latest' ? waiting : undefined,
       behavior,
       histories,
     };
-    const subject = createMachineTarget(
-      this.#settings.program,
-      this.#settings.workload,
-      expected !== undefined,
-    );
-    const choices = convertTraceToSteps(trace, subject, initialSteps);
-    const problem = choices && findScenarioViolation(subject, choices);
-    this.#hasFailedReplay ||= problem === undefined;
-    return problem === undefined
-      ? undefined
-      : {
-          problem: expected ?? problem,
-          choices: choices!,
-          steps: steps.length,
-          // On stubborn links, deliveries without effect don't count as steps.
-          isShortest: this.#settings.bounds.links !== 'stubborn',
-        };
+    const subject = createMachineTarget(program, workload, suspected !== undefined);
+    const live = replayTrace(trace, subject, initialSteps);
+    if (!live) return undefined;
+    // Nodes that never began to wait can't show that the wait ends.
+    if (!suspected && !live.unsettled && invariants.isWaiting(this.#readCluster(state)))
+      return undefined;
+    const { choices } = live;
+    return { choices, steps: steps.length, violations: findScenarioViolations(subject, choices) };
+  }
+
+  #toCounterexample(
+    { choices, steps }: Omit<Replay, 'violations'>,
+    problem: string,
+  ): Counterexample {
+    // On stubborn links, deliveries without effect don't count as steps.
+    return { problem, choices, steps, isShortest: this.#settings.bounds.links !== 'stubborn' };
   }
 }

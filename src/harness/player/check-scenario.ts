@@ -24,17 +24,21 @@ export function runWithPromises<T>(turns: Turns<T>): Promise<T> {
  * promise, the array only reports that, and awaiting it replays the scenario with promises.
  *
  * @param skipMissing Whether to skip the steps whose message or timer doesn't exist.
+ * @param canSettle Returns whether another fault-free schedule ends a wait that follows the steps.
  */
 export function checkScenario(
   subject: ScenarioTarget,
   steps: readonly string[],
   skipMissing = false,
+  canSettle?: (choices: readonly string[]) => boolean,
 ): string[] & PromiseLike<string[]> {
   function* findViolations(): Turns<string[]> {
     const choices = skipMissing ? yield* selectPossibleSteps(subject, steps) : steps;
     const violations = yield* collectInvariantViolations(subject, choices);
-    const { findings } = yield* completeScenario(subject, choices);
-    return [...violations, ...findings].map(summarizeFinding);
+    const { findings, replyFindings } = yield* completeScenario(subject, choices);
+    const isExcused = findings[0]?.type === 'endless wait' && canSettle?.(choices);
+    const all = [...violations, ...(isExcused ? replyFindings : findings)];
+    return [...new Set(all.map(summarizeFinding))];
   }
   const found = runUntilPromise(findViolations());
   let awaited: Promise<string[]> | undefined;

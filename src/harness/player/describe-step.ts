@@ -83,6 +83,8 @@ function describeAction({ effects, nodes }: Frame, step: ScenarioStep): string {
     case 'fire':
       return `A timer fires on ${step.node}`;
     case 'pass':
+      if (nodes.some(({ id, isRunning }) => id === step.node && !isRunning && effects.length === 0))
+        return `${step.node} stays down for ${step.ms} ms`;
       return `${step.ms} ms pass${step.node ? ` on ${step.node}` : ''}`;
     case 'cut':
       return step.other

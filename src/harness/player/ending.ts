@@ -1,12 +1,15 @@
 import { type Finding, Suspicion } from '../checkers/finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
-import type { ClientNodeNames } from '../checkers/checker.ts';
+import { type ClientNodeNames, unnamedNodes } from '../checkers/checker.ts';
+import { FinalReadTracker } from '../checkers/final-read-tracker.ts';
+import { getReplyTimeoutMs } from '../runner/worker.ts';
+import { formatWordList } from '../utils/format.ts';
 import { HistoryOperationTracker } from '../history/operation-tracker.ts';
 import { resolveWorkloadSettings } from '../workloads/generators/settings.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
 import { drainGenerator, type Turns } from '../stepper/turns.ts';
-import { createOperationSource, formatOperationText } from '../stepper/operation-text.ts';
+import { createOperationSource } from '../stepper/operation-text.ts';
 
 export { drainGenerator };
 
@@ -17,11 +20,8 @@ export { drainGenerator };
 const FIRST_CHECK_ROUND = 20;
 /** A violation that persists after this many rounds is reported. */
 const MAX_ROUNDS = 200;
-/**
- * Limits on the final operations per client, and on the rounds that a client waits for each reply.
- */
+/** Maximum number of final operations per client. */
 const MAX_FINAL_OPERATIONS = 50;
-const MAX_WAIT_ROUNDS = 20;
 
 /** A cluster that can run without faults. `E` is the type of a violation. */
 export interface CompletableCluster<E> {
@@ -31,8 +31,12 @@ export interface CompletableCluster<E> {
    * Runs one fault-free round, until the next timers have fired. Returns whether a node has failed.
    */
   runRound(): boolean | Turns<boolean>;
-  /** Runs the final operations on a copy of the cluster and returns the violation, if any. */
-  ask(): Generator<void, E | undefined>;
+  /**
+   * Runs the final operations on a copy of the cluster and returns the violation, if any.
+   *
+   * @param isRepeating Whether the cluster has been in this state before.
+   */
+  ask(isRepeating: boolean): Generator<void, E | undefined>;
 }
 
 /**
@@ -56,7 +60,7 @@ export function* runToCompletion<E>(
     }
     const isOver = hasFailed || visited.has(state) || visited.size === MAX_ROUNDS;
     if (isOver || visited.size === nextCheckRound) {
-      outcome = yield* cluster.ask();
+      outcome = yield* cluster.ask(visited.has(state));
       if (isOver || outcome === undefined) break;
       nextCheckRound *= 2;
     }
@@ -75,7 +79,22 @@ export interface ScenarioEnding {
   choices: readonly string[];
   /** The violations found at the end. */
   findings: readonly Finding[];
+  /** The violations in the replies to clients. `findings` omits them if the cluster is stuck. */
+  replyFindings: readonly Finding[];
+  /** Set if the cluster never became stable. */
+  wait: EndlessWait | undefined;
   asked: ClientNodeNames;
+}
+
+/** A wait that didn't end while the cluster ran without faults. */
+interface EndlessWait {
+  /** Describes who waits, such as `clients wait for n0`. */
+  description: string;
+  /** Whether the cluster repeated a state, so that the same schedule never ends the wait. */
+  isRepeating: boolean;
+  /** Whether a client has waited for longer than its timeout. */
+  hasTimedOut: boolean;
+  elapsedMs: number;
 }
 
 /** Continues a scenario without faults and runs the final operations. See `runToCompletion`. */
@@ -87,22 +106,29 @@ export function* completeScenario(
   yield* stepper.runAll(choices);
   let ending!: ScenarioEnding;
   let hasSettled = false;
+  let elapsedMs = 0;
   const cluster: CompletableCluster<true> = {
     get state() {
-      // With hidden state, equal fingerprints don't prove a cycle.
-      return subject.hasHiddenState?.() ? stepper.choices.length : stepper.fingerprint;
+      // Equal fingerprints don't prove a cycle if a node has hidden state or has read its clock.
+      if (subject.hasHiddenState?.()) return stepper.choices.length;
+      return `${stepper.nodes.map(({ clockReads }) => clockReads).join()} ${stepper.fingerprint}`;
     },
     *runRound() {
-      const hasFailed = yield* stepper.runRoundInTurns();
+      yield* stepper.runAll(stepper.generateRecoverySteps());
+      elapsedMs += stepper.roundMs;
+      const hasFailed = yield* stepper.runRound();
       hasSettled ||= stepper.unsettled === undefined;
       return hasFailed;
     },
-    *ask() {
-      const waiting = hasSettled ? undefined : stepper.unsettled;
-      ending = yield* runFinalOperations(subject, stepper.choices, choices.length, waiting);
+    *ask(isRepeating) {
+      const description = hasSettled ? undefined : stepper.unsettled;
+      const hasTimedOut =
+        stepper.clients.waiting > 0 && elapsedMs > getReplyTimeoutMs(subject.workload);
+      const wait = description ? { description, isRepeating, hasTimedOut, elapsedMs } : undefined;
+      ending = yield* runFinalOperations(subject, stepper.choices, choices.length, wait);
       // Without final operations, running longer can only help if a client or node is still
       // waiting.
-      const canImprove = subject.workload.hasFinalOperations || waiting !== undefined;
+      const canImprove = subject.workload.hasFinalOperations || wait !== undefined;
       return (canImprove && ending.findings.length > 0) || undefined;
     },
   };
@@ -115,13 +141,13 @@ export function* completeScenario(
  *
  * @param run The steps to replay.
  * @param prefixLength The number of leading steps to omit from the returned steps.
- * @param unsettled Describes what kept the cluster from ever becoming stable, if anything did.
+ * @param wait What kept the cluster from ever becoming stable, if anything did.
  */
 function* runFinalOperations(
   subject: ScenarioTarget,
   run: readonly string[],
   prefixLength: number,
-  unsettled: string | undefined,
+  wait: EndlessWait | undefined,
 ): Generator<void, ScenarioEnding> {
   const stepper = new Stepper(subject);
   yield* stepper.runAll(run);
@@ -146,44 +172,46 @@ function* runFinalOperations(
       observeAs(worker);
       const operation = source.nextFinal?.(worker);
       if (!operation) break;
-      const { waiting } = clients;
       yield* stepper.performFinal(id, operation);
-      stepper.choices.push(`ask ${id} ${formatOperationText(workload, operation)}`);
-      // Deliver any messages that the node sent to handle the request.
-      if (!stepper.hasFailed) yield* stepper.runAll(stepper.generateRecoverySteps());
-      const isWaiting = () => clients.waiting > waiting && !stepper.hasFailed;
-      for (let wait = 0; isWaiting() && wait < MAX_WAIT_ROUNDS; wait++) {
-        yield* stepper.runRoundInTurns();
-      }
     }
   }
   const asked = {
     nameOf: (process: number) => clients.getNodeForProcess(process),
     count: nodes.length,
   };
+  const stopped = nodes.filter(({ id, isRunning }) => !isRunning && !gone.has(id));
   const stops = new Suspicion('stopped', 'A node stopped unexpectedly.');
-  for (const { id, isRunning } of nodes) if (!isRunning && !gone.has(id)) stops.add({ value: id });
-  const found = [stops, createStallFinding(deadlock, unsettled)].filter(({ count }) => count > 0);
+  for (const { id } of stopped) stops.add({ value: id, why: [stepper.stops.get(id)?.name ?? id] });
+  const found = [stops, createStallFinding(deadlock, wait)].filter(({ count }) => count > 0);
+  const replyFindings =
+    clients.violations.length > 0
+      ? clients.violations
+      : checkClientHistory(workload, clients.history, asked);
   return {
     choices: stepper.choices.slice(prefixLength),
-    findings: found.length > 0 ? found : checkClientHistory(workload, clients.history, asked),
+    findings: found.length > 0 ? found : replyFindings,
+    replyFindings,
+    wait,
     asked,
   };
 }
 
 /** Builds the finding for a deadlock or for an endless wait. Its count is 0 if there is neither. */
-function createStallFinding(deadlock: string | undefined, unsettled: string | undefined): Finding {
+function createStallFinding(deadlock: string | undefined, wait: EndlessWait | undefined): Finding {
   const isStuck = deadlock !== undefined;
   const finding = isStuck
     ? new Suspicion('deadlock', 'The cluster is deadlocked.')
     : new Suspicion('endless wait', 'A client or node waits forever.');
-  if (isStuck || unsettled !== undefined) finding.add({});
-  return { ...finding, name: deadlock ?? `${unsettled} forever, even without further faults` };
+  if (isStuck || wait) finding.add({});
+  const duration =
+    !wait || wait.isRepeating ? 'forever' : `for at least ${Math.floor(wait.elapsedMs / 1000)} s`;
+  const name = deadlock ?? `${wait?.description} ${duration}, even without further faults`;
+  return { ...finding, name };
 }
 
 /**
- * Replays a scenario and returns the view's invariant violations and the unexpected node stops that
- * occur in any step.
+ * Replays a scenario and returns the violations that occur in any step: of the view's invariants, of
+ * the rules for replies, and unexpected node stops.
  */
 export function* collectInvariantViolations(
   subject: ScenarioTarget,
@@ -226,8 +254,14 @@ export function* findStepsToViolation(
   choices: readonly string[],
 ): Turns<readonly string[]> {
   if ((yield* collectInvariantViolations(subject, choices)).length > 0) return [];
-  const summarize = ({ findings }: ScenarioEnding) => findings.map(summarizeFinding).join('\n');
-  const violationSummary = summarize(yield* completeScenario(subject, choices));
+  const summarize = ({ findings, wait }: ScenarioEnding) =>
+    findings
+      .map((finding) =>
+        finding.type === 'endless wait' ? wait?.description : summarizeFinding(finding),
+      )
+      .join('\n');
+  const completeEnding = yield* completeScenario(subject, choices);
+  const violationSummary = summarize(completeEnding);
   if (violationSummary === '') return [];
   const stepper = new Stepper(subject);
   yield* stepper.runAll(choices);
@@ -238,10 +272,11 @@ export function* findStepsToViolation(
   for (let round = 0, isOver = false; ; round++) {
     if (isOver || !hasOriginalTimer()) {
       const { choices: run, unsettled } = stepper;
-      const ending = yield* runFinalOperations(subject, run, choices.length, unsettled);
+      const wait = unsettled === completeEnding.wait?.description ? completeEnding.wait : undefined;
+      const ending = yield* runFinalOperations(subject, run, choices.length, wait);
       if (isOver || summarize(ending) === violationSummary) return ending.choices;
     }
-    isOver = (yield* stepper.runRoundInTurns()) || round === MAX_ROUNDS;
+    isOver = (yield* stepper.runRound()) || round === MAX_ROUNDS;
   }
 }
 
@@ -253,22 +288,40 @@ export function getStepsToViolation(
   return drainGenerator(findStepsToViolation(subject, choices));
 }
 
-/** Runs a workload's checker on a client history and returns the violations. */
-export function checkClientHistory(
+/**
+ * Runs a workload's checker on a client history, and returns its violations and inconclusive
+ * results. A final read that failed or has no reply is a violation.
+ */
+export function getHistoryFindings(
   workload: Workload,
   history: Iterable<HistoryEvent>,
   nodes?: ClientNodeNames,
 ): Finding[] {
   const operations = new HistoryOperationTracker();
   const checker = workload.createChecker(resolveWorkloadSettings(workload));
+  const finalReads = new FinalReadTracker();
   for (const event of history) {
     const operation = operations.add(event);
-    if (operation?.outcome === 'open') checker.begin?.(operation);
-    else if (operation) checker.end?.(operation);
+    if (!operation) continue;
+    const phase = operation.outcome === 'open' ? 'begin' : 'end';
+    checker[phase]?.(operation);
+    if (workload.reading?.has(operation.f)) finalReads[phase](operation);
   }
-  return checker
+  const { nameOf } = nodes ?? unnamedNodes;
+  const failedReads = finalReads.createFailureFinding(nodes ?? unnamedNodes);
+  const readers = failedReads.evidence.map(({ process }) => nameOf(process as number));
+  const name = `the final read on ${formatWordList(readers)} failed or timed out`;
+  const findings = checker
     .conclude(nodes)
-    .findings.filter(({ count, strict }) => count > 0 && strict === false);
+    .findings.filter(({ type }) => failedReads.count === 0 || type !== failedReads.type);
+  return [...findings, { ...failedReads, name }].filter(
+    ({ count, strict }) => count > 0 && strict !== true,
+  );
+}
+
+/** Returns the violations in a client history. See `getHistoryFindings`. */
+export function checkClientHistory(...args: Parameters<typeof getHistoryFindings>): Finding[] {
+  return getHistoryFindings(...args).filter(({ strict }) => strict === false);
 }
 
 /** Returns a short description of a finding, such as `lost 7`. */

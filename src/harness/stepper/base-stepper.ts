@@ -1,16 +1,17 @@
 import type { EndpointId } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { type ScenarioStep, type LinkSelector, parseStep, formatStep } from './step.ts';
+import type { Turns } from './turns.ts';
 
 /**
  * A step that affects one node, without the node ID. In the model checker, a `pass` without `ms`
- * stops just before the next timer is due.
+ * stops just before the next timer is due, and one with `isPause` fires no timers.
  */
 export type NodeStep =
   | { verb: 'restart'; isEmpty?: boolean }
   | { verb: 'kill'; isForever?: boolean }
   | { verb: 'fire'; place?: number | undefined }
-  | { verb: 'pass'; ms?: number };
+  | { verb: 'pass'; ms?: number; isPause?: boolean };
 
 type StepWithNode = Extract<ScenarioStep, { node?: EndpointId | undefined }>;
 
@@ -19,13 +20,23 @@ type StepWithNode = Extract<ScenarioStep, { node?: EndpointId | undefined }>;
  */
 export const MAX_DELIVERIES = 10_000;
 
+/** Minimum time that one fault-free round advances the clocks. */
+const ROUND_MS = 50;
+
+/** Time that a `restart` step advances the node's clock, so that each start has its own timestamp. */
+export const RESTART_MS = 10;
+
 /** A step refers to a message that isn't in flight, or to a timer that isn't set. */
 export class MissingTargetError extends UsageError {}
 
-export const createLoopError = () =>
-  new UsageError(
-    `Possible infinite loop: nodes are still sending messages after ${MAX_DELIVERIES} deliveries`,
-  );
+/** Nodes keep replying to each other. */
+export class MessageLoopError extends UsageError {
+  constructor() {
+    super(
+      `Possible infinite loop: nodes are still sending messages after ${MAX_DELIVERIES} deliveries`,
+    );
+  }
+}
 
 /**
  * Base class of a cluster that advances one scenario step at a time. `Stepper` runs live nodes, and
@@ -47,8 +58,38 @@ export abstract class BaseStepper<M> {
   protected abstract arrive(message: M): void;
   protected abstract lose(message: M): void;
   protected abstract duplicate(message: M): void;
-  /** Advances time until the next timers fire. */
-  protected abstract wait(): void;
+  /** The time until the next timer of any node is due, or `Infinity` if there is none. */
+  protected abstract get nextTimerMs(): number;
+  /** Advances all clocks, and fires the timers that become due. */
+  protected abstract passTime(ms: number): Turns;
+  /** Delivers messages until none are in flight. */
+  protected abstract deliverWaiting(): Turns;
+
+  /** The length of the next fault-free round, which lasts at least until a timer is due. */
+  get roundMs(): number {
+    const { nextTimerMs } = this;
+    return Math.max(ROUND_MS, Number.isFinite(nextTimerMs) ? Math.ceil(nextTimerMs) : 0);
+  }
+
+  /**
+   * Runs the cluster without faults while a client waits for a final operation. Stops at the
+   * client's timeout, or when a node fails.
+   */
+  *awaitReply(isWaiting: () => boolean, timeoutMs: number): Turns {
+    const canContinue = () => isWaiting() && !this.hasFailed;
+    for (let remainingMs = timeoutMs; canContinue();) {
+      if (this.waiting.length > 0) yield* this.deliverWaiting();
+      if (!canContinue() || remainingMs <= 0 || !this.canProgress) return;
+      const ms = Math.min(this.roundMs, remainingMs);
+      remainingMs -= ms;
+      yield* this.passTime(ms);
+    }
+  }
+
+  /** Whether anything can still happen without another step. */
+  protected get canProgress(): boolean {
+    return this.waiting.length > 0 || this.nextTimerMs !== Infinity;
+  }
 
   /** Parses and applies one line of a scenario. */
   choose(line: string): unknown {
@@ -68,19 +109,6 @@ export abstract class BaseStepper<M> {
   /** Recovers from all faults. */
   recover(): void {
     for (const step of this.generateRecoverySteps()) this.choose(step);
-  }
-
-  /**
-   * Runs one fault-free round: recovers from faults, fires the next timers, and delivers the
-   * resulting messages.
-   *
-   * @returns whether a node has failed
-   */
-  runRound(): boolean {
-    this.recover();
-    this.wait();
-    if (this.waiting.length > 0) this.choose('deliver');
-    return this.hasFailed;
   }
 
   /**
@@ -121,7 +149,7 @@ export abstract class BaseStepper<M> {
             'The "pass" step needs a positive number of milliseconds. Example: pass n0 100',
           );
         const runningNodes = this.nodeIds.filter((id) => this.isRunning(id));
-        for (const id of node === undefined ? runningNodes : [this.#requireRunningNode(step)])
+        for (const id of node === undefined ? runningNodes : [this.#requireKnownNode(step)])
           this.applyNodeStep(id, event);
         return undefined;
       }
@@ -173,7 +201,7 @@ export abstract class BaseStepper<M> {
   }
 
   #deliverEach(): void {
-    if (!this.deliverAll()) throw createLoopError();
+    if (!this.deliverAll()) throw new MessageLoopError();
   }
 
   #remove(link?: LinkSelector): M[] {

@@ -29,6 +29,8 @@ interface WaitingNode {
   view: NodeView;
   /** Whether a client is waiting for a reply from this node. */
   isAsked: boolean;
+  /** The type of the setup request that the node hasn't replied to, if any. */
+  pendingSetup: string | undefined;
 }
 
 /**
@@ -42,11 +44,9 @@ export function describeDeadlock(
   nodes: readonly WaitingNode[],
   settled?: View<never>['settled'],
 ): string | undefined {
+  const clientWait = describeClientWait(nodes, 'are waiting');
+  if (clientWait) return `deadlock: no messages or timers are pending, but ${clientWait}`;
   const candidates = nodes.filter(({ view }) => view.waits !== false);
-  const awaitedNodes = candidates.filter(({ isAsked }) => isAsked);
-  if (awaitedNodes.length > 0) {
-    return `deadlock: no messages or timers are pending, but clients are waiting for ${formatNodeIds(awaitedNodes)}`;
-  }
   const isValidFinalState =
     nodes.some(({ awaits }) => awaits === 'clients') || settled?.(toViewsWithIds(nodes));
   const waiting = candidates.filter(
@@ -72,13 +72,23 @@ export function describeUnsettled(
   nodes: readonly WaitingNode[],
   settled?: View<never>['settled'],
 ): string | undefined {
-  const awaitedNodes = nodes.filter(({ isAsked, view }) => isAsked && view.waits !== false);
-  if (awaitedNodes.length > 0) return `clients wait for ${formatNodeIds(awaitedNodes)}`;
+  const clientWait = describeClientWait(nodes, 'wait');
+  if (clientWait) return clientWait;
   const waiting = nodes.filter(({ view }) => view.waits);
   if (waiting.length > 0)
     return `${formatNodeIds(waiting)} ${waiting.length === 1 ? 'waits' : 'wait'}`;
   const isSettled = settled?.(toViewsWithIds(nodes)) ?? true;
   return isSettled ? undefined : 'the cluster remains unsettled';
+}
+
+/** Describes the requests that have no reply. A view's `waits: false` doesn't excuse these. */
+function describeClientWait(nodes: readonly WaitingNode[], verb: string): string | undefined {
+  const type = nodes.find(({ pendingSetup }) => pendingSetup)?.pendingSetup;
+  const awaited = nodes.filter(({ isAsked, pendingSetup }) =>
+    type ? pendingSetup === type : isAsked,
+  );
+  if (awaited.length === 0) return undefined;
+  return `clients ${verb} for ${type ? `a reply to ${type} from ` : ''}${formatNodeIds(awaited)}`;
 }
 
 const toViewsWithIds = (nodes: readonly WaitingNode[]) =>

@@ -26,7 +26,7 @@ export type MessageVerb = 'deliver' | 'drop' | 'double';
  *   flight now. `drop` drops all of them.
  * - `fire n0`: fires the next timer of n0. `fire n0 2` fires the timer that was set second.
  * - `pass n0 100`: advances the clock of n0 by 100 ms. `pass 100` advances the clocks of all
- *   running nodes.
+ *   running nodes. For a killed node, `pass n0 100` extends the outage.
  * - `cut n0 n1`, `cut n0`: partitions one link, or all links of n0, until `heal n0 n1`, `heal n0`,
  *   or `heal`.
  * - `kill n0`: kills a node. `kill n0 forever` prevents it from restarting.

@@ -1,11 +1,29 @@
 import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
+import type { Finding } from '../checkers/finding.ts';
+import { ClientConnection } from '../cluster/network/client-connection.ts';
+import { withShortName } from '../cluster/network/protocol-warnings.ts';
+import { getReplyValidator } from '../cluster/network/reply-validator.ts';
+import { NodeSetup, SETUP_CLIENT } from '../cluster/node-setup.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import { Worker } from '../runner/worker.ts';
 import type { Operation, Workload } from '../workloads/workload.ts';
 import { formatOperationText } from './operation-text.ts';
 
-/** The client that sends setup requests, which aren't recorded in the history. */
-const SETUP_CLIENT = 'c0';
+/**
+ * Returns the ID of the client that performs an operation. Each operation has its own client. The
+ * model checker uses the same IDs, so that nodes receive the same requests when a trace is replayed.
+ *
+ * @param earlierOperations The number of operations that were invoked before this one.
+ */
+export const getClientId = (earlierOperations: number): EndpointId => `c${earlierOperations + 1}`;
+
+/** A worker and its current operation. */
+interface NodeClient {
+  worker: Worker;
+  /** The operation as text. */
+  question: string;
+  connection: ClientConnection;
+}
 
 interface ClientsOptions {
   workload: Workload;
@@ -18,12 +36,17 @@ interface ClientsOptions {
 export class StepperClients {
   readonly history: HistoryEvent[] = [];
   readonly #options: ClientsOptions;
-  readonly #replyCallbacks = new Map<number, (reply: Body) => void>();
-  /** The most recent client of each node, with its operation as text. */
-  readonly #clientsByNode = new Map<EndpointId, { worker: Worker; question: string }>();
+  /** The malformed replies and the failed setup requests. */
+  readonly violations: Finding[] = [];
+  readonly #connections = new Map<EndpointId, ClientConnection>();
+  /** The setup of each node's current start. */
+  readonly #setups = new Map<EndpointId, NodeSetup>();
+  /** The most recent worker of each node. It keeps its session between operations. */
+  readonly #clientsByNode = new Map<EndpointId, NodeClient>();
   /** Pending workload requests, excluding those whose target node has since been killed. */
   #pendingRequests: readonly { node: EndpointId }[] = [];
-  #lastMsgId = 0;
+  /** Whether the request that follows `init` is held back. See `resumeSetups`. */
+  #areSetupsPaused = true;
   /** The target node of each process in the history. */
   readonly #nodes: EndpointId[] = [];
 
@@ -31,9 +54,10 @@ export class StepperClients {
     this.#options = options;
   }
 
-  /** The number of requests that have no reply yet. */
+  /** The number of requests that running nodes haven't replied to, including setup requests. */
   get waiting(): number {
-    return this.#replyCallbacks.size;
+    const setups = [...this.#setups.values()].filter(({ pendingType }) => pendingType);
+    return this.#pendingRequests.length + setups.length;
   }
 
   getNodeForProcess(process: number): EndpointId {
@@ -44,34 +68,71 @@ export class StepperClients {
     return this.#pendingRequests.some(({ node }) => node === id);
   }
 
+  /** Returns the type of the setup request that a node hasn't replied to, if any. */
+  getPendingSetup(id: EndpointId): string | undefined {
+    return this.#setups.get(id)?.pendingType;
+  }
+
   /** Stops waiting for a killed node, which may never reply. */
   stopWaitingFor(id: EndpointId): void {
     this.#pendingRequests = this.#pendingRequests.filter(({ node }) => node !== id);
+    this.#setups.delete(id);
   }
 
-  /** Sends a setup request, which isn't recorded in the history. */
-  request(node: EndpointId, body: Body, settle = (_reply: Body) => {}): void {
-    this.#request(SETUP_CLIENT, node, body, settle);
+  /** Sends setup requests to a node that has just started. They aren't recorded in the history. */
+  setUp(node: EndpointId, requests: readonly Body[]): void {
+    this.#setups.set(node, new NodeSetup(node, requests, this.#checkReply));
+    this.#continueSetup(node);
+  }
+
+  /** Lets the setups continue. Until then, nodes get only `init`, as at the start of a test. */
+  resumeSetups(): void {
+    this.#areSetupsPaused = false;
+    for (const node of this.#setups.keys()) this.#continueSetup(node);
   }
 
   /**
-   * Performs a workload operation, which may take several requests. If the node's client is still
-   * busy, uses a new client.
+   * Performs a workload operation, which may take several requests. If the node's worker is still
+   * busy, uses a new worker.
    */
-  perform(node: EndpointId, operation: Operation, isFinal: boolean): void {
+  perform(node: EndpointId, operation: Operation, isFinal: boolean, done = () => {}): void {
+    const connection = new ClientConnection(getClientId(this.#connections.size), this.#checkReply);
+    this.#connections.set(connection.id, connection);
     const previous = this.#clientsByNode.get(node);
-    const nodeClient = previous && !previous.worker.busy ? previous : this.#createClient(node);
-    this.#clientsByNode.set(node, nodeClient);
-    nodeClient.question = formatOperationText(this.#options.workload, operation);
-    nodeClient.worker.perform(operation, isFinal, () => {});
+    const client =
+      previous && !previous.worker.busy ? previous : this.#createClient(node, connection);
+    this.#clientsByNode.set(node, client);
+    client.connection = connection;
+    client.question = formatOperationText(this.#options.workload, operation);
+    client.worker.perform(operation, isFinal, done);
   }
 
-  #createClient(node: EndpointId): { worker: Worker; question: string } {
-    const { workload, onAnswer } = this.#options;
+  /** Consumes a message if it is addressed to a client, and returns whether it was. */
+  receive({ src, dest, body }: Message): boolean {
+    if (!/^c\d/.test(dest)) return false;
+    const setup = dest === SETUP_CLIENT ? this.#setups.get(src) : undefined;
+    if (setup?.pendingType) {
+      setup.receive(body);
+      if (setup.violation) this.violations.push(setup.violation);
+      if (!this.#areSetupsPaused) this.#continueSetup(src);
+    } else this.#connections.get(dest)?.receive(src, body);
+    return true;
+  }
+
+  get #checkReply() {
+    return getReplyValidator(this.#options.workload.replies);
+  }
+
+  #continueSetup(node: EndpointId): void {
+    const request = this.#setups.get(node)?.takeRequest();
+    if (request) this.#options.ask(SETUP_CLIENT, node, request);
+  }
+
+  #createClient(node: EndpointId, firstConnection: ClientConnection): NodeClient {
+    const { workload, ask, onAnswer } = this.#options;
     const allocateProcess = () => this.#nodes.push(node) - 1;
-    const process = allocateProcess();
     const worker = new Worker({
-      process,
+      process: allocateProcess(),
       node,
       workload,
       replyTimeoutMs: Infinity,
@@ -81,35 +142,22 @@ export class StepperClients {
       },
       createClient: () => ({
         request: (_, body, __, settle) => {
-          const request = { node };
-          this.#pendingRequests = [...this.#pendingRequests, request];
-          this.#request(`c${process + 1}`, node, body, (reply) => {
-            this.#pendingRequests = this.#pendingRequests.filter((other) => other !== request);
-            onAnswer(node, nodeClient.question, reply);
-            settle(reply);
+          const { connection } = client;
+          const pending = { node };
+          this.#pendingRequests = [...this.#pendingRequests, pending];
+          const request = connection.request(node, body, (reply, violation) => {
+            this.#pendingRequests = this.#pendingRequests.filter((other) => other !== pending);
+            onAnswer(node, client.question, reply!);
+            settle(reply, violation);
           });
+          ask(connection.id, node, request);
         },
         disconnect: () => {},
       }),
       nextProcess: allocateProcess,
+      warn: (_, violation) => this.violations.push(withShortName(violation)),
     });
-    const nodeClient = { worker, question: '' };
-    return nodeClient;
-  }
-
-  /** Consumes a message if it is addressed to a client, and returns whether it was. */
-  receive({ dest, body }: Message): boolean {
-    if (!/^c\d/.test(dest)) return false;
-    const msgId = body.in_reply_to ?? 0;
-    const settle = this.#replyCallbacks.get(msgId);
-    this.#replyCallbacks.delete(msgId);
-    settle?.(body);
-    return true;
-  }
-
-  #request(client: EndpointId, node: EndpointId, body: Body, settle: (reply: Body) => void): void {
-    const msgId = ++this.#lastMsgId;
-    this.#replyCallbacks.set(msgId, settle);
-    this.#options.ask(client, node, { ...body, msg_id: msgId });
+    const client = { worker, question: '', connection: firstConnection };
+    return client;
   }
 }

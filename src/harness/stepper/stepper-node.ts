@@ -14,6 +14,10 @@ export interface StepperNode {
   readonly nextTimerMs: number;
   /** The serialized state that determines the node's future behavior, for comparison. */
   readonly fingerprint: string;
+  /** How often the node has read its clock, which the fingerprint doesn't cover. */
+  readonly clockReads?: number;
+  /** The node's clock in milliseconds since the Unix epoch, if it is simulated. */
+  readonly now?: number | undefined;
   /** The node's disk, if it has one. Its contents survive a kill. */
   readonly disk: { erase(): void } | undefined;
   start(): void;

@@ -6,6 +6,8 @@ import { Random } from '../cluster/time/random.ts';
 import { buildTopology, type Topology, topologyNames } from '../cluster/network/topologies.ts';
 import type { MaelstromService } from '../cluster/services/service.ts';
 import { maelstromServices } from '../cluster/services/services.ts';
+import { createInitRequest } from '../cluster/node-setup.ts';
+import { getReplyTimeoutMs } from '../runner/worker.ts';
 import type { Finding } from '../checkers/finding.ts';
 import type { Operation, Workload } from '../workloads/workload.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
@@ -17,14 +19,15 @@ import { StepperClients } from './stepper-clients.ts';
 import { drainGenerator, type Turns } from './turns.ts';
 import {
   BaseStepper,
-  createLoopError,
   MAX_DELIVERIES,
+  MessageLoopError,
   MissingTargetError,
   type NodeStep,
+  RESTART_MS,
 } from './base-stepper.ts';
 import { formatMessageLabel } from './label.ts';
 import type { CreateNode, StepperNode } from './stepper-node.ts';
-import { parseOperationText } from './operation-text.ts';
+import { formatOperationText, parseOperationText } from './operation-text.ts';
 
 /** A message sent during a scenario, with a unique ID. */
 export interface StepperMessage extends Message {
@@ -57,15 +60,6 @@ export interface ScenarioTarget {
 
 const MAX_NODES = 25;
 
-/** Minimum time that one fault-free round advances the clocks. */
-const ROUND_MS = 50;
-
-/**
- * Time that a restart advances the node's clock, so that successive starts have distinct
- * timestamps.
- */
-const RESTART_MS = 10;
-
 /**
  * A cluster of live nodes that advances only through explicit steps (see `ScenarioStep`). With
  * in-process nodes, the same steps always produce the same messages.
@@ -79,6 +73,8 @@ export class Stepper extends BaseStepper<StepperMessage> {
   readonly choices: string[] = [];
   /** The nodes that were killed permanently. */
   readonly gone = new Set<EndpointId>();
+  /** The reason for the last unexpected stop of each node. */
+  readonly stops = new Map<EndpointId, Finding>();
   readonly clients: StepperClients;
   topology: Topology = {};
   /** The random number generator for services and workloads. Its seed is fixed. */
@@ -94,11 +90,15 @@ export class Stepper extends BaseStepper<StepperMessage> {
   /** The effects of the last step. Nodes that run in real time can add more effects later. */
   effects: StepEffect[] = [];
   /**
-   * The invariant that is currently violated, or the transition invariant that the last step
-   * violated.
+   * The invariant that is currently violated, or else the first violation during the last step: of
+   * an invariant, or of the rules for replies.
    */
   violation: Finding | undefined;
   readonly #invariantMonitor: InvariantMonitor | undefined;
+  /** The first invariant violation after a turn of the current step. */
+  #turnViolation: Finding | undefined;
+  /** Whether every node has started once. Invariants aren't checked on a partial cluster. */
+  #hasStarted = false;
   #lastMessageId = 0;
 
   constructor(subject: ScenarioTarget, choices: readonly string[] = []) {
@@ -137,18 +137,23 @@ export class Stepper extends BaseStepper<StepperMessage> {
       );
     }
     const before = this.effects;
+    const earlierReplies = this.clients.violations.length;
     this.effects = [];
+    this.#turnViolation = undefined;
     try {
       if (step.verb === 'start') yield* this.#start(step.count, step.topology);
       else if (step.verb === 'deliver' && !step.link && !step.isRound) {
-        if (!(yield* this.#deliverUntilQuiet())) throw createLoopError();
+        if (!(yield* this.#deliverUntilQuiet())) throw new MessageLoopError();
       } else yield* this.#runTurns(() => this.applyStep(step));
     } catch (error) {
       if (this.effects.length === 0) this.effects = before; // The step had no effect.
       throw error;
     }
     this.choices.push(line);
-    this.violation = this.#invariantMonitor?.check(this.nodes)?.finding;
+    this.violation =
+      this.#invariantMonitor?.check(this.nodes)?.finding ??
+      this.#turnViolation ??
+      this.clients.violations[earlierReplies];
     return this.effects;
   }
 
@@ -157,17 +162,28 @@ export class Stepper extends BaseStepper<StepperMessage> {
     for (const line of lines) yield* this.run(line);
   }
 
-  /** Like `runRound`, but yields after each turn. */
-  *runRoundInTurns(): Turns<boolean> {
+  /**
+   * Runs one fault-free round: recovers from faults, fires the next timers, and delivers the
+   * resulting messages.
+   *
+   * @returns whether a node has failed
+   */
+  *runRound(): Turns<boolean> {
     yield* this.runAll(this.generateRecoverySteps());
-    yield* this.run(this.#getWaitStep());
-    if (this.waiting.length > 0) yield* this.run('deliver');
+    yield* this.passTime(this.roundMs);
+    if (this.waiting.length > 0) yield* this.deliverWaiting();
     return this.hasFailed;
   }
 
-  /** Sends one of the workload's final operations to a node. */
-  performFinal(id: EndpointId, operation: Operation): Turns {
-    return this.#runTurns(() => this.clients.perform(id, operation, true));
+  /** Sends one of the workload's final operations to a node, and waits for its completion. */
+  *performFinal(id: EndpointId, operation: Operation): Turns {
+    const { workload } = this.subject;
+    let isWaiting = true;
+    yield* this.#runTurns(() =>
+      this.clients.perform(id, operation, true, () => (isWaiting = false)),
+    );
+    this.choices.push(`ask ${id} ${formatOperationText(workload, operation)}`);
+    yield* this.awaitReply(() => isWaiting, getReplyTimeoutMs(workload));
   }
 
   /** The serialized state of all nodes, for comparison. Excludes in-flight messages. */
@@ -207,6 +223,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
         awaits: protocol ? getAwaitedSender(protocol, snapshot) : ('nothing' as const),
         view: (snapshot && view?.node(snapshot as never)) ?? {},
         isAsked: this.clients.isWaitingFor(id),
+        pendingSetup: this.clients.getPendingSetup(id),
       }));
   }
 
@@ -254,25 +271,30 @@ export class Stepper extends BaseStepper<StepperMessage> {
     this.#send({ src, dest, body });
   }
 
-  protected wait(): void {
-    this.choose(this.#getWaitStep());
+  protected get nextTimerMs(): number {
+    return Math.min(...this.nodes.map((node) => (node.isRunning ? node.nextTimerMs : Infinity)));
   }
 
-  #getWaitStep(): string {
-    const nextMs = Math.min(...this.nodes.map(({ nextTimerMs }) => nextTimerMs));
-    return `pass ${Math.max(ROUND_MS, Number.isFinite(nextMs) ? Math.ceil(nextMs) : 0)}`;
+  protected override get canProgress(): boolean {
+    return super.canProgress || this.subject.hasHiddenState?.() === true;
+  }
+
+  protected *passTime(ms: number): Turns {
+    yield* this.run(`pass ${ms}`);
+  }
+
+  protected *deliverWaiting(): Turns {
+    yield* this.run('deliver');
   }
 
   /** Stops at each timer, so that a promise that it resolves continues before the next one fires. */
   *#pass(node: StepperNode, totalMs: number): Turns {
     let remainingMs = totalMs;
-    for (let ms = node.nextTimerMs; ms < remainingMs; ms = node.nextTimerMs) {
+    for (let ms = node.nextTimerMs; node.isRunning && ms < remainingMs; ms = node.nextTimerMs) {
       remainingMs -= ms;
-      node.advanceTime(ms);
-      yield;
+      yield* this.#takeTurn(() => node.advanceTime(ms));
     }
-    node.advanceTime(remainingMs);
-    yield;
+    yield* this.#takeTurn(() => node.advanceTime(remainingMs));
   }
 
   #fire(node: StepperNode, place?: number): void {
@@ -304,24 +326,28 @@ export class Stepper extends BaseStepper<StepperMessage> {
           soon: (callback) => this.#pendingCallbacks.push(callback),
           send: (message) => this.#send(message),
           log: (node, text) => this.effects.push({ type: 'logged', node, text }),
-          stopped: (node, finding) => this.effects.push({ type: 'stopped', node, finding }),
+          stopped: (node, finding) => {
+            this.stops.set(node, finding);
+            this.effects.push({ type: 'stopped', node, finding });
+          },
         }),
       );
     }
     for (const node of this.nodes) yield* this.#runTurns(() => this.#launch(node));
+    this.#hasStarted = true;
+    this.#checkInvariants();
+    yield* this.#runTurns(() => this.clients.resumeSetups());
+    // The model checker starts and sets up one node at a time.
+    this.waiting.sort((a, b) => ids.indexOf(a.src) - ids.indexOf(b.src));
     yield* this.#deliverUntilQuiet(); // Finish startup traffic before the first client request.
     this.effects = [];
   }
 
   /** Starts a node, and sends it `init` followed by the workload's setup request. */
   #launch(node: StepperNode): void {
-    const { workload } = this.subject;
-    const ids = this.nodes.map(({ id }) => id);
+    const setUp = this.subject.workload.setUp?.(node.id, this.topology);
     node.start();
-    this.clients.request(node.id, { type: 'init', node_id: node.id, node_ids: ids }, () => {
-      const setUp = workload.setUp?.(node.id, this.topology);
-      if (setUp) this.clients.request(node.id, setUp);
-    });
+    this.clients.setUp(node.id, [createInitRequest(node.id, this.nodeIds), setUp ?? []].flat());
   }
 
   #send(message: Message): void {
@@ -392,6 +418,12 @@ export class Stepper extends BaseStepper<StepperMessage> {
         next();
       yield;
     } while (this.#pendingCallbacks.length > 0);
+    this.#checkInvariants();
+  }
+
+  #checkInvariants(): void {
+    const violation = this.#hasStarted && this.#invariantMonitor?.check(this.nodes);
+    if (violation) this.#turnViolation ??= violation.finding;
   }
 
   #getNode(id: EndpointId): StepperNode {

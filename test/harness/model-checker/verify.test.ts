@@ -52,7 +52,7 @@ it('verify finds the shortest counterexample for a permanently lost value', asyn
   expect(result).toMatchObject({
     end: 'problem',
     problem: 'lost 0',
-    choices: ['start 3', 'ask n0 broadcast 0', 'kill n0'],
+    choices: ['start 3', 'ask n0 broadcast 0', 'kill n0', 'pass n0 3599990'],
     operations: ['broadcast 0', 'broadcast 1'],
   });
 });
@@ -74,7 +74,10 @@ it('verify starts from the state that a script reaches', async () => {
     operations: 0,
     kills: 1,
   });
-  expect(result).toMatchObject({ problem: 'lost 7', choices: [...script.split('\n'), 'kill n0'] });
+  expect(result).toMatchObject({
+    problem: 'lost 7',
+    choices: [...script.split('\n'), 'kill n0', 'pass n0 3599890'],
+  });
 });
 
 it('verify starts from a new cluster when the script has no steps', async () => {
@@ -84,7 +87,7 @@ it('verify starts from a new cluster when the script has no steps', async () => 
   });
   expect(result).toMatchObject({
     nodeCount: 3,
-    choices: ['start 3', 'ask n0 broadcast 0', 'kill n0'],
+    choices: ['start 3', 'ask n0 broadcast 0', 'kill n0', 'pass n0 3599990'],
   });
 });
 

@@ -1,5 +1,7 @@
-import { type ScenarioStep, formatStep } from '../../stepper/step.ts';
-import type { NodeStep } from '../../stepper/base-stepper.ts';
+import { SIMULATION_EPOCH_MS } from '../../cluster/time/clock.ts';
+import type { Finding } from '../../checkers/finding.ts';
+import { type ScenarioStep, formatStep, parseStep } from '../../stepper/step.ts';
+import { MessageLoopError, type NodeStep, RESTART_MS } from '../../stepper/base-stepper.ts';
 import { Stepper, type ScenarioTarget, type StepperMessage } from '../../stepper/stepper.ts';
 import type { StepperNode } from '../../stepper/stepper-node.ts';
 import { formatOperationText } from '../../stepper/operation-text.ts';
@@ -11,11 +13,11 @@ import {
 import { formatMessageStep, findMatchingMessage } from '../../player/next-step.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
-import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { TransitionFunction } from '../model/transition-function.ts';
 import type { TraceStep } from '../model/node-transition.ts';
-import type { ClientHistories } from '../properties/client-histories.ts';
-import { getMaxIdleMs } from '../model/model-node.ts';
+import type { ClientHistories, ClientRequest } from '../properties/client-histories.ts';
+import type { Violation } from '../properties/violation.ts';
+import { getMaxIdleMs, START_INTERVAL_MS } from '../model/model-node.ts';
 import { getRequest, isRenumbered, isStale } from '../model/request-ids.ts';
 
 /** A path through the state space, with the tables needed to decode it. */
@@ -33,18 +35,22 @@ interface Trace {
 }
 
 /**
- * Converts a trace to scenario steps by replaying it on live nodes.
+ * Replays a trace on live nodes. The `choices` of the result are the trace as scenario steps.
  *
  * @param initialSteps The steps that lead to the initial state of the search.
- * @returns the steps, or `undefined` if the trace delivers a message that the live nodes didn't
- *   send
+ * @returns `undefined` if the trace delivers a message that the live nodes didn't send
  */
-export function convertTraceToSteps(
+export function replayTrace(
   { start, steps, waiting, behavior, histories }: Trace,
   subject: ScenarioTarget,
   initialSteps: readonly string[],
-): readonly string[] | undefined {
-  const play = new Stepper(subject, initialSteps);
+): Stepper | undefined {
+  const play = new Stepper(subject);
+  const outages = new Outages(play);
+  for (const step of initialSteps) {
+    outages.prepareFor(parseStep(step));
+    play.choose(step);
+  }
   const matcher = new MessageMatcher(play);
   const states = [...start];
   for (const { kind, event } of steps) {
@@ -52,7 +58,9 @@ export function convertTraceToSteps(
     const index = behavior.getTargetNode(event);
     const node = play.nodes[index]!;
     if ('verb' in nodeEvent) {
-      matcher.choose(formatStep(toNodeStep(node, nodeEvent)));
+      const step = toNodeStep(node, nodeEvent);
+      outages.prepareFor(step);
+      matcher.choose(formatStep(step));
     } else if (nodeEvent.src.startsWith('n')) {
       const message = matcher.find(nodeEvent);
       if (!message) return undefined;
@@ -61,7 +69,7 @@ export function convertTraceToSteps(
     } else if (nodeEvent.body.msg_id === 1) {
       // Only the first request of an operation is a step. The stepper's client sends the rest
       // automatically.
-      const operation = histories.operations[Number(nodeEvent.src.slice(1)) - 1]!;
+      const operation = histories.operations[(nodeEvent as ClientRequest).operation]!;
       matcher.choose(`ask ${node.id} ${formatOperationText(subject.workload, operation)}`);
     }
     if (kind === 'drop') continue;
@@ -75,7 +83,37 @@ export function convertTraceToSteps(
       if (!inFlight.has(message)) play.choose(formatMessageStep('drop', play, message));
     }
   }
-  return play.choices;
+  outages.finish();
+  return play;
+}
+
+/** Adds the `pass` steps that keep killed nodes down for as long as in the search. */
+class Outages {
+  readonly #play: Stepper;
+  readonly #killCounts = new Map<EndpointId, number>();
+
+  constructor(play: Stepper) {
+    this.#play = play;
+  }
+
+  /** Call this before applying each step. */
+  prepareFor(step: ScenarioStep): void {
+    if (step.verb === 'restart') this.#extend(step.node);
+    if (step.verb === 'kill')
+      this.#killCounts.set(step.node, (this.#killCounts.get(step.node) ?? 0) + 1);
+  }
+
+  /** Extends the outages that recovery will end. */
+  finish(): void {
+    for (const id of this.#killCounts.keys()) if (!this.#play.gone.has(id)) this.#extend(id);
+  }
+
+  #extend(id: EndpointId): void {
+    const { isRunning, now = Infinity } = this.#play.nodes.find((node) => node.id === id)!;
+    const restartAt = SIMULATION_EPOCH_MS + START_INTERVAL_MS * (this.#killCounts.get(id) ?? 0);
+    const ms = Math.ceil(restartAt - RESTART_MS - now);
+    if (!isRunning && ms > 0) this.#play.choose(formatStep({ verb: 'pass', node: id, ms }));
+  }
 }
 
 /** Finds the live message for a message of the search, whose request ID may be renumbered. */
@@ -124,24 +162,46 @@ class MessageMatcher {
   }
 }
 
+/** A violation that live nodes show. */
+export interface ReplayedViolation extends Violation {
+  /** `false` for a wait that neither repeats a state nor outlasts a client's timeout. */
+  isDefinite: boolean;
+}
+
+const KINDS_BY_FINDING_TYPE: Record<string, Violation['kind']> = {
+  'broken rule': 'node',
+  'wrong reply': 'node',
+  stopped: 'node',
+  deadlock: 'deadlock',
+  'endless wait': 'wait',
+};
+
 /**
- * Replays a scenario and describes its first violation, including one that only appears after
- * faults stop. Returns `undefined` if there is none.
+ * Replays a scenario and returns the violations in its steps, followed by those that appear after
+ * faults stop.
  */
-export function findScenarioViolation(
+export function findScenarioViolations(
   subject: ScenarioTarget,
   choices: readonly string[],
-): string | undefined {
+): ReplayedViolation[] {
+  const toViolation = (finding: Finding, isProvenWait = false) => {
+    const kind = KINDS_BY_FINDING_TYPE[finding.type] ?? 'history';
+    const reason = finding.type === 'stopped' ? finding.evidence[0]?.why?.[0] : undefined;
+    const text = reason ?? summarizeFinding(finding);
+    return { kind, text, isDefinite: kind !== 'wait' || isProvenWait };
+  };
+  const violations: ReplayedViolation[] = [];
   try {
-    const finding =
-      findInvariantViolations(subject, choices)[0] ??
-      getScenarioEnding(subject, choices).findings[0];
-    return finding && summarizeFinding(finding);
+    for (const finding of findInvariantViolations(subject, choices))
+      violations.push(toViolation(finding));
+    const { findings, replyFindings, wait } = getScenarioEnding(subject, choices);
+    for (const finding of new Set([...findings, ...replyFindings]))
+      violations.push(toViolation(finding, wait && (wait.isRepeating || wait.hasTimedOut)));
   } catch (error) {
-    // The nodes exchange messages in an infinite loop.
-    if (error instanceof UsageError) return error.message;
-    throw error;
+    if (!(error instanceof MessageLoopError)) throw error;
+    violations.push({ kind: 'loop', text: error.message, isDefinite: true });
   }
+  return violations;
 }
 
 /** Converts a model checker event for one node to a scenario step. */

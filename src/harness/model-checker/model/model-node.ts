@@ -8,9 +8,13 @@ import { NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import type { PausableTimer } from '../../cluster/time/pausable-clock.ts';
 import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
 import { type IdCounters, SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
+import { serializeState, WithSharing } from '../../cluster/simulated-node/serialize-state.ts';
 import { consumeNodeMicrotaskFlag } from '../../cluster/sandbox/async-sandbox.ts';
 import { getCurrentSandbox, runInSandbox } from '../../cluster/sandbox/sandbox.ts';
 import { createNodeStoppedFinding } from '../../cluster/simulated-node/invariant-monitor.ts';
+import { getReplyValidator } from '../../cluster/network/reply-validator.ts';
+import { NodeSetup, SETUP_CLIENT } from '../../cluster/node-setup.ts';
+import type { Workload } from '../../workloads/workload.ts';
 import type { NodeStep } from '../../stepper/base-stepper.ts';
 import { getAwaitedSender, type AwaitedSender } from '../../stepper/deadlock.ts';
 import { MemoryDisk } from '../../cluster/disks/memory-disk.ts';
@@ -23,15 +27,27 @@ export type NodeEvent = NodeStep | Message;
 
 /**
  * Something that a node does and that the search must account for: it reads the `clock`, uses
- * `random` numbers, sends `requests`, or reads or stores `message IDs` or generated `actor IDs`.
+ * `random` numbers, sends `requests`, reads or stores `message IDs` or generated `actor IDs`, or
+ * updates its context in place, which is a `mutation`.
  */
-export type NodeUsage = 'clock' | 'random' | 'requests' | 'message IDs' | 'actor IDs';
+export type NodeUsage = 'clock' | 'random' | 'requests' | 'message IDs' | 'actor IDs' | 'mutation';
+
+/** The optional parts of a node's state. */
+export interface NodeMode extends IdCounters {
+  /** Which properties refer to the same object. This matters only if objects change in place. */
+  countsSharing?: boolean;
+}
 
 /** Matches an ID that XState generates for an actor. */
 const ACTOR_ID_PATTERN = /\bx:\d/;
 
-/** Clock time between a node's successive starts, however long it ran. */
-const START_INTERVAL_MS = 3_600_000;
+const NO_REPLY_SCHEMAS = {};
+
+/**
+ * Clock time between a node's successive starts, however long it ran. The time of a quick restart
+ * would depend on the clock, which usually isn't part of the state.
+ */
+export const START_INTERVAL_MS = 3_600_000;
 
 /**
  * A live node that the model checker runs one event at a time. Within one start, its clock advances
@@ -40,13 +56,15 @@ const START_INTERVAL_MS = 3_600_000;
 export class ModelNode {
   readonly #program: NodeProgram;
   readonly #requests: readonly Body[];
-  readonly #counters: IdCounters;
+  readonly #replySchemas: Workload['replies'];
+  readonly #mode: NodeMode;
   readonly #code: CodeIdentities;
   readonly #node: SimulatedNode;
   readonly #disk: MemoryDisk | undefined;
   readonly #clock = new SimulatedClock();
   #root: AnyActorRef | undefined;
   #starts = 0;
+  #setup: NodeSetup | undefined;
   /** The number of the event during which each timer was set. */
   readonly #turns = new WeakMap<PausableTimer, number>();
   #turn = 0;
@@ -61,8 +79,10 @@ export class ModelNode {
   readonly usage = new Set<NodeUsage>();
   /** Whether the node was killed permanently. */
   isGone = false;
-  /** Describes why the node stopped unexpectedly, if it did. */
+  /** Describes why the node stopped unexpectedly or failed its setup, if it did. */
   failure: string | undefined;
+  /** For each timer, its index before the last event, or -1 if that event set it. */
+  timerOrigins: readonly number[] = [];
 
   /** @param requests The setup requests to deliver on every start, beginning with `init`. */
   constructor(
@@ -70,12 +90,14 @@ export class ModelNode {
     seed: number,
     program: NodeProgram,
     requests: readonly Body[],
-    counters: IdCounters = {},
+    mode: NodeMode = {},
+    replySchemas: Workload['replies'] = NO_REPLY_SCHEMAS,
   ) {
     const soon = (callback: () => void) => this.#pendingCallbacks.push(callback);
     this.#program = program;
     this.#requests = requests;
-    this.#counters = counters;
+    this.#replySchemas = replySchemas;
+    this.#mode = mode;
     this.#code = new CodeIdentities(program);
     this.#disk = program.stores ? new MemoryDisk(soon) : undefined;
     this.#node = new SimulatedNode({
@@ -87,7 +109,7 @@ export class ModelNode {
       soon,
       send: (message) => this.#send(message),
       log: () => {},
-      ...(!counters.countsMessageIds && {
+      ...(!mode.countsMessageIds && {
         chooseRequestId: (dest, isPending) => {
           this.usage.add('requests');
           return chooseRequestId(dest, isPending);
@@ -111,7 +133,6 @@ export class ModelNode {
         this.failure = createNodeStoppedFinding(id, failure).name;
       },
     });
-    if (program.startSidecar) this.#unsupportedWork = 'hosts durable actors';
   }
 
   get id(): EndpointId {
@@ -120,6 +141,16 @@ export class ModelNode {
 
   get snapshot(): SimulatedNode['snapshot'] {
     return this.#node.isRunning ? this.#node.snapshot : undefined;
+  }
+
+  /** The type of the setup request that the node hasn't replied to, if any. */
+  get pendingSetup(): string | undefined {
+    return this.#node.isRunning ? this.#setup?.pendingType : undefined;
+  }
+
+  /** Whether the node is in the setup of its first start, which precedes all client operations. */
+  get delaysClients(): boolean {
+    return this.#starts === 1 && this.pendingSetup !== undefined;
   }
 
   get awaits(): AwaitedSender {
@@ -147,8 +178,9 @@ export class ModelNode {
     // Timers are arrays because a view can omit object properties, and it must not omit timer
     // delays or order.
     const timers = this.timers.map(({ delayMs, after }) => [delayMs, after]);
-    const memory = this.#node.captureMemory(this.#code.identify, this.#counters);
-    return [this.isGone || this.#starts, memory, timers, this.#disk?.contents];
+    const captured = this.#node.captureMemory(this.#code.identify, this.#mode);
+    const memory = this.#mode.countsSharing ? new WithSharing(captured) : captured;
+    return [this.isGone || this.#starts, memory, timers, this.#disk?.contents, this.pendingSetup];
   }
 
   /** Records the IDs that appear in a serialized state or message of this node. */
@@ -178,9 +210,12 @@ export class ModelNode {
     this.#sent = [];
     this.usage.clear();
     consumeNodeMicrotaskFlag(); // Discard promise jobs that other code created.
+    const earlierTimers = [...this.#timers];
     if ('verb' in event) this.#choose(event);
     else this.#node.deliver(event.src, event.body);
     this.#endTurn();
+    this.#continueSetup();
+    this.timerOrigins = this.#timers.map((timer) => earlierTimers.indexOf(timer));
     for (const timer of this.#timers) {
       if (!this.#turns.has(timer)) this.#turns.set(timer, this.#turn);
     }
@@ -195,14 +230,24 @@ export class ModelNode {
     );
   }
 
+  /** Like `handle`, but also records a `mutation` if the mode doesn't account for one yet. */
+  handleAndWatch(event: NodeEvent): Message[] {
+    const contexts = this.#mode.countsSharing ? [] : this.#node.contexts;
+    const before = serializeState(contexts);
+    const sent = this.handle(event);
+    if (serializeState(contexts) !== before) this.usage.add('mutation');
+    return sent;
+  }
+
   #send(message: Message): void {
+    if (message.dest === SETUP_CLIENT) return this.#setup?.receive(message.body);
     // No step can deliver a message to a node that doesn't exist.
     const nodeIds = this.#requests[0]!['node_ids'] as EndpointId[];
     if (/^n\d+$/.test(message.dest) && !nodeIds.includes(message.dest)) return;
     const { msg_id: _msgId, in_reply_to: inReplyTo, ...payload } = message.body;
     this.findIds(JSON.stringify(payload));
     // Replies get no reply, so their own ID would only add states.
-    const isIdNeeded = this.#counters.countsMessageIds && message.dest.startsWith('n');
+    const isIdNeeded = this.#mode.countsMessageIds && message.dest.startsWith('n');
     if (inReplyTo !== undefined && !isIdNeeded) delete message.body.msg_id;
     const earlier = this.#sent.findIndex((other) => reusesId(message, other));
     if (earlier !== -1) this.#sent[earlier] = makeStale(this.#sent[earlier]!);
@@ -229,23 +274,35 @@ export class ModelNode {
     else if (choice.verb === 'kill') {
       node.kill();
       this.isGone = choice.isForever ?? false;
-    } else if (choice.verb === 'pass')
-      node.advanceTime(choice.ms ?? getMaxIdleMs(node.nextTimerMs));
+    } else if (choice.verb === 'pass') this.#pass(choice.ms, choice.isPause);
     else if (choice.place) {
       const timer = this.#timers[choice.place - 1];
       if (timer) node.fire(timer); // The timer may be missing if the node has hidden state.
     } else node.advanceTime(node.nextTimerMs);
   }
 
+  #pass(ms = getMaxIdleMs(this.#node.nextTimerMs), isPause = false): void {
+    if (!this.#node.isRunning) return; // `START_INTERVAL_MS` determines the length of an outage.
+    if (isPause) this.#clock.jumpTo(this.#clock.now() + ms * NANOSECONDS_PER_MS);
+    else this.#node.advanceTime(ms);
+  }
+
   #start(isDiskEmpty: boolean): void {
     if (isDiskEmpty) this.#disk?.erase();
     this.#clock.jumpTo(START_INTERVAL_MS * NANOSECONDS_PER_MS * this.#starts++);
+    this.#setup = new NodeSetup(this.id, this.#requests, getReplyValidator(this.#replySchemas));
     this.#node.start();
-    for (const body of this.#requests) {
-      this.#node.deliver('c0', body);
+    this.#continueSetup();
+    if (this.#root) this.#code.addConstants(this.#root);
+  }
+
+  #continueSetup(): void {
+    const setup = this.#setup;
+    for (let body = setup?.takeRequest(); body; body = setup?.takeRequest()) {
+      this.#node.deliver(SETUP_CLIENT, body);
       this.#endTurn();
     }
-    if (this.#root) this.#code.addConstants(this.#root);
+    this.failure ??= setup?.violation?.name;
   }
 
   get #timers(): readonly PausableTimer[] {

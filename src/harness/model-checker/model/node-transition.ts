@@ -25,6 +25,8 @@ export interface NodeTransition {
   sent: number;
   /** The replies to clients. */
   clientReplies: readonly Message[];
+  /** For each timer of the next state, its index in the previous state, or -1 if it is new. */
+  timerOrigins: readonly number[];
   /** The features that the node used. */
   usage: readonly NodeUsage[];
   /** Whether `getTransition` has returned the transition. */
@@ -45,6 +47,12 @@ export interface LocalNodeState {
   isGone: boolean;
   /** IDs of the timer events that are enabled in this state. */
   timers: readonly number[];
+  /** The time until each timer is due. If the clock isn't part of the state, its whole delay. */
+  timerDelays: readonly number[];
+  /** The type of the setup request that the node hasn't replied to, if any. */
+  pendingSetup: string | undefined;
+  /** Whether client operations can't begin yet. See `ModelNode.delaysClients`. */
+  delaysClients: boolean;
   /** The kind of sender that the node is waiting for. Always `nothing` while a timer is set. */
   awaits: AwaitedSender;
   /** The node's view, as an index into `TransitionFunction.views`. */
@@ -55,6 +63,6 @@ export interface LocalNodeState {
    * `symmetry`.
    */
   fingerprints: PermutedFingerprints | undefined;
-  /** Describes why the node stopped unexpectedly, or the transition invariant that it violated. */
+  /** Describes an unexpected stop, a failed setup, or a violated transition invariant. */
   failure: string | undefined;
 }

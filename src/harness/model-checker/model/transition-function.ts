@@ -1,7 +1,9 @@
 import type { NodeView, View } from '../../../node/api/view.ts';
 import type { Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
+import { NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import { IncomparableValue, serializeState } from '../../cluster/simulated-node/serialize-state.ts';
+import { captureView, checkTransitionInvariant } from '../../cluster/simulated-node/view-checks.ts';
 import { StateEquivalence, type NodeStateOutline } from './state-equivalence.ts';
 import type { NetworkModel } from '../search/network-model.ts';
 import { PairCache, StringInterner, TupleInterner } from '../search/interning.ts';
@@ -193,7 +195,8 @@ export class TransitionFunction {
 
   #runTransition(event: number, state: number): NodeTransition {
     const node = this.#acquireNode(state);
-    const transition = this.recordTransition(node, node.handle(this.getEvent(event)), state, event);
+    const sent = node.handleAndWatch(this.getEvent(event));
+    const transition = this.recordTransition(node, sent, state, event);
     this.#transitionIds.add(state, event, transition.id);
     this.#cachedNodes.set(transition.next, node);
     if (this.#cachedNodes.size > MAX_CACHED_NODES)
@@ -214,7 +217,9 @@ export class TransitionFunction {
     const { sent, clientReplies } = this.splitMessages(messages);
     const next = this.#internState(node, this.getTargetNode(event), state, event);
     const id = this.#transitions.length;
-    const transition = { id, next, sent, clientReplies, usage: [...node.usage], isTaken: false };
+    const { timerOrigins } = node;
+    const usage = [...node.usage];
+    const transition = { id, next, sent, clientReplies, timerOrigins, usage, isTaken: false };
     this.#transitions.push(transition);
     return transition;
   }
@@ -226,7 +231,7 @@ export class TransitionFunction {
       .map((message) => this.internEvent(Number(message.dest.slice(1)), message));
     return {
       sent: this.sent.intern(sent),
-      clientReplies: messages.filter(({ dest }) => dest.startsWith('c') && dest !== 'c0'),
+      clientReplies: messages.filter(({ dest }) => dest.startsWith('c')),
     };
   }
 
@@ -309,12 +314,12 @@ export class TransitionFunction {
     const { id, snapshot } = modelNode;
     const viewId = this.#internView(snapshot);
     const previous = this.states[before];
+    const view = this.#view;
     const violation =
-      previous?.isRunning &&
-      snapshot &&
-      this.#view?.transitionInvariant?.(this.views[previous.viewId]!, this.views[viewId]!);
-    const failure = modelNode.failure ?? (violation ? `${id} ${violation}` : undefined);
-    return { viewId, failure };
+      view && previous?.isRunning && snapshot
+        ? checkTransitionInvariant(view, id, this.views[previous.viewId]!, this.views[viewId]!)
+        : undefined;
+    return { viewId, failure: modelNode.failure ?? violation };
   }
 
   #internState(modelNode: ModelNode, node: number, before: number, event: number): number {
@@ -333,6 +338,11 @@ export class TransitionFunction {
       timers: timers.flatMap(({ after }, index) =>
         after.length === 0 ? this.internEvent(node, { verb: 'fire', place: index + 1 }) : [],
       ),
+      timerDelays: this.countsTime
+        ? remainingTimes.map((remaining) => remaining / NANOSECONDS_PER_MS)
+        : timers.map(({ delayMs }) => delayMs),
+      pendingSetup: modelNode.pendingSetup,
+      delaysClients: modelNode.delaysClients,
       awaits: timers.length > 0 ? 'nothing' : modelNode.awaits,
       viewId,
       outline,
@@ -357,7 +367,7 @@ export class TransitionFunction {
 
   /** Interns the view of a snapshot and returns its ID. */
   #internView(snapshot?: ModelNode['snapshot']): number {
-    const view = snapshot && this.#view ? this.#view.node(snapshot as never) : {};
+    const view = snapshot && this.#view ? captureView(this.#view, snapshot) : {};
     const number = this.#viewIds.intern(snapshot ? serializeState(view) : 'it does not run');
     this.views[number] ??= view;
     return number;

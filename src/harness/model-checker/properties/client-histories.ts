@@ -1,16 +1,30 @@
-import type { Body } from '../../../node/wire/message.ts';
-import type { Finding } from '../../checkers/finding.ts';
+import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
 import type { HistoryEvent } from '../../history/history.ts';
-import { checkClientHistory, summarizeFinding } from '../../player/ending.ts';
+import { ClientConnection } from '../../cluster/network/client-connection.ts';
+import { withShortName } from '../../cluster/network/protocol-warnings.ts';
+import { getReplyValidator } from '../../cluster/network/reply-validator.ts';
+import { getClientId } from '../../stepper/stepper-clients.ts';
+import { getHistoryFindings, summarizeFinding } from '../../player/ending.ts';
 import { Worker } from '../../runner/worker.ts';
 import type { Operation, Workload } from '../../workloads/workload.ts';
 import type { TransitionFunction } from '../model/transition-function.ts';
 import type { NodeTransition } from '../model/node-transition.ts';
 import { PairCache, StringInterner } from '../search/interning.ts';
 import type { ClientModel } from '../search/state-search.ts';
+import type { Violation } from './violation.ts';
 
-/** The completion of an operation. */
-type Completion = Pick<HistoryEvent, 'type' | 'value' | 'error'>;
+/** The completion of an operation. `malformed` describes a reply that doesn't match its schema. */
+type Completion = Pick<HistoryEvent, 'type' | 'value' | 'error'> & { malformed?: string };
+
+/** The event that delivers a client's request. `operation` is an index into `operations`. */
+export type ClientRequest = Message & { operation: number };
+
+/** An operation in progress: its client, its target node, and the replies so far. */
+interface Exchange {
+  client: EndpointId;
+  node: number;
+  replies: readonly Body[];
+}
 
 /** The status of one operation in a history, or `null` if it hasn't been invoked. */
 type OperationStatus = null | {
@@ -19,19 +33,17 @@ type OperationStatus = null | {
    * timestamps.
    */
   after: readonly number[];
-  /**
-   * While the operation is in progress: the target node, the replies so far, and whether a reply is
-   * pending.
-   */
-  node?: number | undefined;
-  replies?: readonly Body[];
+  /** Set while the operation is in progress. */
+  exchange?: Exchange;
+  /** Whether a reply is pending. */
   waits?: boolean;
   /** Whether the target node was killed while a reply was pending, so that it may never reply. */
   isCutOff?: boolean;
   end?: Completion;
 };
 
-const parseClientIndex = (client: string) => Number(client.slice(1)) - 1;
+/** The inconclusive findings that only mean that a short history has nothing more to check. */
+const NOTHING_TO_CHECK = new Set(['nothing added', 'empty-transaction-graph']);
 
 /**
  * Models the clients and interns their histories. ID 0 is the empty history. Clients perform each
@@ -50,9 +62,14 @@ export class ClientHistories implements ClientModel {
    * history and transition.
    */
   readonly #requestCache: (readonly number[])[][] = [];
+  readonly #finalRequestCache: (readonly number[])[][] = [];
   readonly #nextHistory = new PairCache();
   readonly #awaitedNodes: (readonly number[])[] = [];
-  readonly #violations: (string | null)[] = [];
+  readonly #violations: (Violation | null)[] = [];
+  /** The indices of the operations that succeeded in a history that the checker accepted. */
+  readonly #succeeded = new Set<number>();
+  /** The checker's reason for not deciding a history in which an operation succeeded. */
+  #inconclusive: string | undefined;
 
   constructor(
     behavior: TransitionFunction,
@@ -73,7 +90,7 @@ export class ClientHistories implements ClientModel {
 
   getEnabledRequests(history: number, node: number): readonly number[] {
     const byNode = (this.#requestCache[history] ??= []);
-    return (byNode[node] ??= this.#findEnabledRequests(this.#histories[history]!, node));
+    return (byNode[node] ??= this.#findEnabledRequests(history, node));
   }
 
   getNextHistory(history: number, event: number, transition: NodeTransition): number {
@@ -92,97 +109,139 @@ export class ClientHistories implements ClientModel {
     const transitions = this.#transitions;
     let after = history;
     if (transitions.getEventKind(event) === 'client request') {
-      const client = parseClientIndex(transitions.getMessage(event).src);
-      after = this.recordRequest(after, client, transitions.getTargetNode(event));
+      const { src, operation } = transitions.getMessage(event) as ClientRequest;
+      after = this.recordRequest(after, operation, src, transitions.getTargetNode(event));
     }
-    for (const { dest, body } of clientReplies)
-      after = this.recordReply(after, parseClientIndex(dest), body);
+    for (const { dest, body } of clientReplies) after = this.recordReply(after, dest, body);
     return after;
   }
 
   describe(history: number): unknown {
     return this.#histories[history]!.map((status) =>
-      status?.node === undefined ? status : { ...status, node: `n${status.node}` },
+      status?.exchange
+        ? { ...status, exchange: { ...status.exchange, node: `n${status.exchange.node}` } }
+        : status,
     );
   }
 
   /**
-   * Returns the event for an operation's next request, given the replies so far. The list is empty
-   * if the operation needs no more requests.
+   * Returns the event for an operation's first or next request to a node. The list is empty if the
+   * operation has ended, waits for a reply, or runs on another node.
    */
-  getRequestEvents(index: number, node: number, replies: readonly Body[] = []): number[] {
-    const { request } = this.#perform(index, replies);
-    if (!request) return [];
-    const body = { ...request, msg_id: replies.length + 1 };
-    return [this.#transitions.internEvent(node, { src: `c${index + 1}`, dest: `n${node}`, body })];
+  getRequestEvents(history: number, operation: number, node: number): number[] {
+    const statuses = this.#histories[history]!;
+    const status = statuses[operation];
+    if (status && (status.waits || status.exchange?.node !== node)) return [];
+    const client = getClientId(statuses.filter(Boolean).length);
+    const exchange = status?.exchange ?? { client, node, replies: [] };
+    const { request: body } = this.#perform(operation, exchange);
+    if (!body) return [];
+    const event: ClientRequest = { src: exchange.client, dest: `n${node}`, body, operation };
+    return [this.#transitions.internEvent(node, event)];
+  }
+
+  /** Returns the event for the next request of a node's final read. See `getRequestEvents`. */
+  getFinalRequest(history: number, node: number): number | undefined {
+    const byNode = (this.#finalRequestCache[history] ??= []);
+    return (byNode[node] ??= this.getRequestEvents(history, this.#firstFinalIndex + node, node))[0];
+  }
+
+  /** Returns whether a node's final read has begun and isn't complete. */
+  isReading(history: number, node: number): boolean {
+    return this.#histories[history]![this.#firstFinalIndex + node]?.exchange !== undefined;
   }
 
   /** Returns the history after a client sends the first or a later request of an operation. */
-  recordRequest(history: number, index: number, node: number): number {
+  recordRequest(history: number, index: number, client: EndpointId, node: number): number {
     const statuses = this.#histories[history]!;
     const after = statuses.flatMap((status, other) => (status?.end ? other : []));
-    const status = statuses[index] ?? { after, node, replies: [] };
+    const status = statuses[index] ?? { after, exchange: { client, node, replies: [] } };
     return this.#intern(statuses.with(index, { ...status, waits: true }));
   }
 
   /**
-   * Returns the history after a client receives a reply. The history is unchanged if no request is
-   * pending.
+   * Returns the history after a client receives a message. The history is unchanged unless the
+   * message replies to a pending request.
    */
-  recordReply(history: number, index: number, reply: Body): number {
+  recordReply(history: number, client: EndpointId, reply: Body): number {
     const statuses = this.#histories[history]!;
+    const index = statuses.findIndex((other) => other?.waits && other.exchange?.client === client);
     const status = statuses[index];
-    if (!status?.waits) return history;
-    const { after, node } = status;
-    const replies = [...(status.replies ?? []), reply];
-    const { end } = this.#perform(index, replies);
-    return this.#intern(statuses.with(index, end ? { after, end } : { after, node, replies }));
+    if (!status?.exchange) return history;
+    const { after } = status;
+    const exchange = { ...status.exchange, replies: [...status.exchange.replies, reply] };
+    const { end, isMatched } = this.#perform(index, exchange);
+    if (!isMatched) return history;
+    return this.#intern(statuses.with(index, end ? { after, end } : { after, exchange }));
   }
 
   /** Returns the nodes that owe a client a reply. */
   getAwaitedNodes(history: number): readonly number[] {
     return (this.#awaitedNodes[history] ??= this.#histories[history]!.flatMap((status) =>
-      status?.waits && !status.isCutOff && status.node !== undefined ? status.node : [],
+      status?.waits && !status.isCutOff ? status.exchange!.node : [],
     ));
   }
 
   #markNodeKilled(history: number, node: number): number {
     const statuses = this.#histories[history]!;
-    if (!statuses.some((status) => status?.waits && status.node === node)) return history;
+    if (!statuses.some((status) => status?.waits && status.exchange?.node === node)) return history;
     return this.#intern(
       statuses.map((status) =>
-        status?.waits && status.node === node ? { ...status, isCutOff: true } : status,
+        status?.waits && status.exchange?.node === node ? { ...status, isCutOff: true } : status,
       ),
     );
   }
 
-  /** Runs the workload's checker on a history and returns its findings. */
-  check(history: number): Finding[] {
-    return checkClientHistory(this.#workload, this.#toEvents(this.#histories[history]!));
-  }
-
-  /**
-   * Returns a short description of the first finding, or `undefined` if the history is valid. The
-   * result is cached.
-   */
-  findViolation(history: number): string | undefined {
-    if (this.#violations[history] === undefined) {
-      const [finding] = this.check(history);
-      this.#violations[history] = finding ? summarizeFinding(finding) : null;
-    }
+  /** Returns the first violation in a history, if any. The result is cached. */
+  findViolation(history: number): Violation | undefined {
+    if (this.#violations[history] === undefined)
+      this.#violations[history] = this.#check(this.#histories[history]!) ?? null;
     return this.#violations[history] ?? undefined;
   }
 
-  #findEnabledRequests(statuses: readonly OperationStatus[], node: number): number[] {
+  /** The number of operations, excluding final reads, that succeeded in an accepted history. */
+  get succeededCount(): number {
+    return this.#succeeded.size;
+  }
+
+  /** Describes why the histories that were checked so far don't support the verdict VALID. */
+  get missingEvidence(): string | undefined {
+    const hasFinalReads = this.operations.length > this.#firstFinalIndex;
+    const isEmpty = this.#firstFinalIndex > 0 && this.#succeeded.size === 0;
+    // Without final reads, unfinished histories are checked too, and may be inconclusive.
+    if (this.#inconclusive && (isEmpty || hasFinalReads))
+      return `the workload's checker was inconclusive: ${this.#inconclusive}`;
+    return isEmpty ? 'no client operation succeeded in any execution' : undefined;
+  }
+
+  #check(statuses: readonly OperationStatus[]): Violation | undefined {
+    const malformed = statuses.find((status) => status?.end?.malformed)?.end?.malformed;
+    if (malformed) return { kind: 'node', text: malformed };
+    const findings = getHistoryFindings(this.#workload, this.#toEvents(statuses));
+    const violation = findings.find(({ strict }) => strict === false);
+    if (violation) return { kind: 'history', text: summarizeFinding(violation) };
+    const succeeded = statuses
+      .slice(0, this.#firstFinalIndex)
+      .flatMap((status, index) => (status?.end?.type === 'ok' ? index : []));
+    const hasWrite = succeeded.some(
+      (index) => !this.#workload.reading?.has(this.operations[index]!.f),
+    );
+    const problem = findings.find(({ type }) => !NOTHING_TO_CHECK.has(type))?.problem;
+    if (problem === undefined || (!hasWrite && this.#workload.hasFinalOperations))
+      for (const index of succeeded) this.#succeeded.add(index);
+    else if (succeeded.length > 0) this.#inconclusive ??= problem;
+    return undefined;
+  }
+
+  #findEnabledRequests(history: number, node: number): number[] {
+    const statuses = this.#histories[history]!;
     const texts = this.operations.map((operation, index) =>
       statuses[index] ? '' : JSON.stringify(operation),
     );
     return statuses.slice(0, this.#firstFinalIndex).flatMap((status, index) => {
       // Identical operations are interchangeable, so only the first is tried.
-      const isNext = status
-        ? status.node === node && !status.waits
-        : texts.indexOf(texts[index]!) === index;
-      return isNext ? this.getRequestEvents(index, node, status?.replies) : [];
+      const isNext = status !== null || texts.indexOf(texts[index]!) === index;
+      return isNext ? this.getRequestEvents(history, index, node) : [];
     });
   }
 
@@ -192,30 +251,43 @@ export class ClientHistories implements ClientModel {
     return number;
   }
 
-  /** Replays an operation with the given replies. Returns its completion or its next request. */
-  #perform(index: number, replies: readonly Body[]): { end?: Completion; request?: Body } {
-    const remainingReplies = [...replies];
-    const result: { end?: Completion; request?: Body } = {};
+  /**
+   * Replays an operation. Returns its completion or its next request, and whether every message in
+   * `replies` matched a request.
+   */
+  #perform(index: number, { client, node, replies }: Exchange) {
+    const dest = `n${node}`;
+    const connection = new ClientConnection(client, getReplyValidator(this.#workload.replies));
+    let end: Completion | undefined;
+    let request: Body | undefined;
+    let malformed: string | undefined;
     const worker = new Worker({
       process: 0,
-      node: 'n0',
+      node: dest,
       workload: this.#workload,
       replyTimeoutMs: Infinity,
       record: ({ type, value, error }) => {
-        if (type !== 'invoke') result.end = { type, value, ...(error !== undefined && { error }) };
+        if (type === 'invoke') return;
+        end = {
+          type,
+          value,
+          ...(error !== undefined && { error }),
+          ...(malformed && { malformed }),
+        };
+        request = undefined;
       },
       createClient: () => ({
         request: (_node, body, _replyTimeoutMs, settle) => {
-          const reply = remainingReplies.shift();
-          if (reply) settle(reply);
-          else result.request = body;
+          request = connection.request(dest, body, settle);
         },
         disconnect: () => {},
       }),
       nextProcess: (process) => process + 1,
+      warn: (_node, violation) => (malformed = withShortName(violation).name),
     });
     worker.perform(this.operations[index]!, false, () => {});
-    return result;
+    const isMatched = replies.every((reply) => connection.receive(dest, reply));
+    return { end, request, isMatched };
   }
 
   /**

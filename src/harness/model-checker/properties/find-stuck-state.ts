@@ -5,7 +5,7 @@ interface StuckStateOptions {
   /** Returns whether a cluster state is stable, which means that no client or node is waiting. */
   isSettled(cluster: Int32Array): boolean;
   /** Returns whether a state stabilizes when it continues without faults and without bounds. */
-  settlesBeyond(state: number): boolean;
+  settlesBeyond(state: number): Generator<void, boolean>;
 }
 
 /**
@@ -37,13 +37,13 @@ export function* findNearestStuckState({
   for (let state = count - 1; state >= 0; state--) {
     yield;
     if (has(state) || !faultFreeTransitions.exceedsBound(state)) continue;
-    if (!settlesBeyond(state)) break;
+    if (!(yield* settlesBeyond(state))) break;
     mark(state);
   }
   for (let state = 0; state < count; state++) {
     yield;
     if (has(state)) continue;
-    if (!settlesBeyond(state)) return state;
+    if (!(yield* settlesBeyond(state))) return state;
     mark(state);
   }
   return undefined;

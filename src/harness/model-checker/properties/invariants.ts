@@ -1,15 +1,16 @@
 import type { NodeView, View } from '../../../node/api/view.ts';
+import { checkInvariant } from '../../cluster/simulated-node/view-checks.ts';
 import type { NodeFrame } from '../../player/frame.ts';
 import { clusterMilestones, type ClusterObservation } from '../../player/goals.ts';
 import { describeDeadlock } from '../../stepper/deadlock.ts';
 import type { LocalNodeState } from '../model/node-transition.ts';
-import type { FinalReadChecker } from './model-stepper.ts';
-import type { ClientHistories } from './client-histories.ts';
+import type { FinalReadChecker } from './final-reads.ts';
+import type { Model } from './model-stepper.ts';
+import type { Violation } from './violation.ts';
 import { TupleInterner } from '../search/interning.ts';
-import type { ClusterModel } from '../search/state-search.ts';
 
 interface InvariantsOptions {
-  model: ClusterModel & { clients: ClientHistories };
+  model: Model;
   view: View<never> | undefined;
   /** Set if the workload's history can only be checked after final reads. */
   finalReads: FinalReadChecker | undefined;
@@ -50,40 +51,40 @@ export class Invariants {
    * Describes the violation in a cluster state, or returns `undefined`. `cluster` holds the node
    * state IDs, the network ID, and the history ID.
    */
-  findViolation(cluster: Int32Array): { text: string; isDeadlock: boolean } | undefined {
+  findViolation(cluster: Int32Array): Violation | undefined {
     const { model, finalReads } = this.#options;
     const { behavior, clients } = model;
     for (let node = 0; node < cluster.length - 2; node++) {
       const { failure } = behavior.states[cluster[node]!]!;
-      if (failure !== undefined) return { text: failure, isDeadlock: false };
+      if (failure !== undefined) return { kind: 'node', text: failure };
     }
     const { problem } = this.#evaluateViews(cluster);
-    if (problem !== undefined) return { text: problem, isDeadlock: false };
+    if (problem !== undefined) return { kind: 'node', text: problem };
     const deadlock = this.#findDeadlock(cluster);
-    if (deadlock !== undefined) return { text: deadlock, isDeadlock: true };
-    if (finalReads && this.defersFinalReads) return undefined;
-    const text = finalReads
-      ? finalReads.checkAfterRecovery(cluster)
-      : clients.findViolation(cluster.at(-1) as number);
-    return text === undefined ? undefined : { text, isDeadlock: false };
+    if (deadlock !== undefined) return { kind: 'deadlock', text: deadlock };
+    if (!finalReads) return clients.findViolation(cluster.at(-1) as number);
+    return this.defersFinalReads ? undefined : finalReads.checkAfterRecovery(cluster);
+  }
+
+  /** Returns whether a client or node is waiting, or the view's `settled` doesn't hold. */
+  isWaiting(cluster: Int32Array): boolean {
+    const { behavior, clients } = this.#options.model;
+    if (clients.getAwaitedNodes(cluster.at(-1) as number).length > 0) return true;
+    for (let node = 0; node < cluster.length - 2; node++) {
+      if (behavior.states[cluster[node]!]!.pendingSetup) return true;
+    }
+    return !this.#evaluateViews(cluster).isSettled;
   }
 
   /**
-   * Returns whether a cluster state is stable: no client or node is waiting, and the view's
-   * `settled` holds.
+   * Returns whether a cluster state is stable: nothing is waiting, and the replies are correct. The
+   * state may be beyond the bounds, where `findViolation` doesn't run.
    */
   isSettled(cluster: Int32Array): boolean {
     const { model, finalReads } = this.#options;
-    const { behavior, clients } = model;
-    const isAwaited = (node: number) => {
-      const { isGone, viewId } = behavior.states[cluster[node]!]!;
-      return !isGone && behavior.views[viewId]!.waits !== false;
-    };
-    return (
-      !clients.getAwaitedNodes(cluster.at(-1) as number).some(isAwaited) &&
-      this.#evaluateViews(cluster).isSettled &&
-      !(this.defersFinalReads && finalReads?.checkNow(cluster))
-    );
+    if (this.isWaiting(cluster)) return false;
+    if (!finalReads) return !model.clients.findViolation(cluster.at(-1) as number);
+    return !(this.defersFinalReads && finalReads.checkNow(cluster));
   }
 
   #evaluateViews(cluster: Int32Array): ViewResult {
@@ -102,7 +103,7 @@ export class Invariants {
       states[nodes[node]!]!.isRunning ? { ...nodeView, id: `n${node}` } : [],
     );
     const result = {
-      problem: view?.invariant?.(running),
+      problem: view && checkInvariant(view, running),
       isSettled: !running.some(({ waits }) => waits) && (view?.settled?.(running) ?? true),
     };
     this.#viewResults.push(result);
@@ -124,6 +125,7 @@ export class Invariants {
       nodes.push(state);
     }
     if (
+      !nodes.some(({ delaysClients }) => delaysClients) &&
       nodes.some(
         ({ isGone }, node) => !isGone && clients.getEnabledRequests(history, node).length > 0,
       )
@@ -141,12 +143,13 @@ export class Invariants {
     if (messages.length > 0 && !(networks.repeats && messages.every(isIdle))) return undefined;
     const awaitedNodes = clients.getAwaitedNodes(history);
     return describeDeadlock(
-      nodes.flatMap(({ isGone, awaits, viewId }, node) =>
+      nodes.flatMap(({ isGone, awaits, viewId, pendingSetup }, node) =>
         isGone
           ? []
           : {
               id: `n${node}`,
               awaits,
+              pendingSetup,
               view: behavior.views[viewId] as NodeView,
               isAsked: awaitedNodes.includes(node),
             },

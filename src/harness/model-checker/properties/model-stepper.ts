@@ -1,29 +1,32 @@
 import { BaseStepper, type NodeStep } from '../../stepper/base-stepper.ts';
-import { type CompletableCluster, drainGenerator, runToCompletion } from '../../player/ending.ts';
+import { drainGenerator, type Turns } from '../../stepper/turns.ts';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import type { LocalNodeState } from '../model/node-transition.ts';
+import type { LocalNodeState, NodeTransition } from '../model/node-transition.ts';
 import type { ClientHistories } from './client-histories.ts';
-import { TupleInterner } from '../search/interning.ts';
 import type { ClusterModel } from '../search/state-search.ts';
 
 /** Maximum number of deliveries per round. Remaining messages are delivered in the next round. */
 const MAX_DELIVERIES = 1000;
 
 /** The models of the nodes, the network, and the clients. */
-type Model = ClusterModel & { clients: ClientHistories };
+export type Model = ClusterModel & { clients: ClientHistories };
 
 /**
  * Applies scenario steps to an interned cluster state, using cached transitions instead of live
  * nodes. A message is represented by the ID of its delivery event.
  */
-class ModelStepper extends BaseStepper<number> {
+export class ModelStepper extends BaseStepper<number> {
   readonly nodeIds: readonly EndpointId[];
-  /** Describes the first node failure, if any. */
+  /** Describes why the first node stopped on its own, if one did. */
   failure: string | undefined;
   readonly #model: Model;
   readonly #cluster: Int32Array;
   #requestCount = 0;
+  /** The time since a client began to wait for a final read, in milliseconds. */
+  #now = 0;
+  /** When each timer of each node is due. Tracked only after a client has begun to wait. */
+  #dueTimes: number[][] | undefined;
 
   /**
    * @param cluster The node state IDs, followed by the network ID, the history ID, and any other
@@ -43,6 +46,10 @@ class ModelStepper extends BaseStepper<number> {
     return this.#cluster;
   }
 
+  get #history(): number {
+    return this.#cluster[this.nodeIds.length + 1]!;
+  }
+
   /** Applies an event to its target node. */
   applyEvent(event: number): void {
     const { behavior, clients } = this.#model;
@@ -51,7 +58,10 @@ class ModelStepper extends BaseStepper<number> {
     const transition = behavior.getTransition(event, cluster[node] as number);
     const history = this.nodeIds.length + 1;
     cluster[node] = transition.next;
-    this.failure ??= behavior.states[transition.next]!.failure;
+    const { isRunning, failure } = behavior.states[transition.next]!;
+    // As in a replay, invariants apply only within the bounds, but a stop ends the run.
+    if (!isRunning) this.failure ??= failure;
+    if (this.#dueTimes) this.#dueTimes[node] = this.#getDueTimes(node, transition);
     cluster[history] = clients.getNextHistory(cluster[history] as number, event, transition);
     this.waiting = behavior.expireReusedIds(this.waiting, transition.sent);
     behavior.sent.appendTo(this.waiting, transition.sent);
@@ -73,14 +83,68 @@ class ModelStepper extends BaseStepper<number> {
   }
 
   /**
-   * Fires the next timer of each node. The model doesn't track the remaining time of timers across
-   * nodes.
+   * Runs one fault-free round: recovers from faults, fires the oldest enabled timer of each node,
+   * and delivers the resulting messages. States don't record the remaining time of timers.
+   *
+   * @returns whether a node has failed
    */
-  protected wait(): void {
+  runRound(): boolean {
+    this.recover();
     for (const node of this.nodeIds.keys()) {
       const [timer] = this.#getNodeState(node).timers;
       if (timer !== undefined) this.applyEvent(timer);
     }
+    if (this.waiting.length > 0) this.deliverAll();
+    return this.hasFailed;
+  }
+
+  /** Sends the final read to a node, and returns whether the client had to wait for it. */
+  performFinalRead(node: number, timeoutMs: number): boolean {
+    const { clients } = this.#model;
+    const sendAndCheckWaiting = () => {
+      for (;;) {
+        const request = clients.getFinalRequest(this.#history, node);
+        if (request === undefined) return clients.isReading(this.#history, node);
+        this.applyEvent(request);
+      }
+    };
+    if (!sendAndCheckWaiting()) return false;
+    drainGenerator(this.awaitReply(sendAndCheckWaiting, timeoutMs));
+    return true;
+  }
+
+  protected get nextTimerMs(): number {
+    this.#dueTimes ??= this.nodeIds.map((_, node) => this.#getDueTimes(node));
+    return Math.min(...this.#dueTimes.flat()) - this.#now;
+  }
+
+  protected *passTime(ms: number): Turns {
+    const [start, dueTimes] = [this.#now, this.#dueTimes!];
+    for (const node of this.nodeIds.keys()) {
+      this.#now = start;
+      for (let count = 0; count < MAX_DELIVERIES; count++) {
+        const dueAt = Math.min(...dueTimes[node]!);
+        if (dueAt > start + ms) break;
+        this.#now = Math.max(this.#now, dueAt);
+        const place = dueTimes[node]!.indexOf(dueAt) + 1;
+        this.applyNodeStep(this.nodeIds[node]!, { verb: 'fire', place });
+      }
+    }
+    this.#now = start + ms;
+    yield;
+  }
+
+  protected *deliverWaiting(): Turns {
+    this.deliverAll();
+    yield;
+  }
+
+  /** Returns when each timer of a node is due. Timers that `transition` kept have their old time. */
+  #getDueTimes(node: number, transition?: NodeTransition): number[] {
+    return this.#getNodeState(node).timerDelays.map((delayMs, index) => {
+      const origin = transition?.timerOrigins[index] ?? -1;
+      return this.#dueTimes?.[node]![origin] ?? this.#now + delayMs;
+    });
   }
 
   protected isRunning(id: EndpointId): boolean {
@@ -101,13 +165,14 @@ class ModelStepper extends BaseStepper<number> {
 
   protected ask(id: EndpointId): void {
     for (const event of this.#model.clients.getRequestEvents(
+      this.#history,
       this.#requestCount++,
       parseNodeIndex(id),
     ))
       this.applyEvent(event);
   }
 
-  protected applyNodeStep(id: EndpointId, choice: NodeStep): void {
+  applyNodeStep(id: EndpointId, choice: NodeStep): void {
     this.applyEvent(this.#model.behavior.internEvent(parseNodeIndex(id), choice));
   }
 
@@ -145,95 +210,4 @@ export function createInitialClusterState(
     );
   }
   return stepper.cluster;
-}
-
-/**
- * Checks the final reads of a cluster state. Each method returns a violation message, or
- * `undefined`.
- */
-export interface FinalReadChecker {
-  /** Checks final reads that are sent immediately. Doesn't modify `cluster`. */
-  checkNow(cluster: Int32Array): string | undefined;
-  /**
-   * Checks final reads that are sent after the cluster has run without faults. See
-   * `runToCompletion`.
-   */
-  checkAfterRecovery(cluster: Int32Array): string | undefined;
-}
-
-/**
- * Creates a checker for final reads. It takes cluster states that consist of the node state IDs,
- * the network ID, and the history ID.
- *
- * @param finalReadEvents The events that deliver the final reads.
- */
-export function createFinalReadChecker(
-  model: Model,
-  nodeIds: readonly EndpointId[],
-  finalReadEvents: readonly number[],
-): FinalReadChecker {
-  const { behavior, networks, clients } = model;
-  const states = new TupleInterner();
-  const outcomeCache = new Map<unknown, string | undefined>();
-  const internCluster = (cluster: Int32Array): number => {
-    if (!behavior.hasAbstraction) return states.intern(cluster);
-    const messages = networks.getMessages(cluster.at(-2) as number);
-    const [nodes, history] = [cluster.subarray(0, -2), cluster.subarray(-1)];
-    return states.intern(behavior.getEquivalenceKey(nodes, messages, history, networks));
-  };
-  function* checkFinalOperations(cluster: Int32Array): Generator<void, string | undefined> {
-    const stepper = new ModelStepper(model, cluster, nodeIds);
-    for (const event of finalReadEvents) {
-      if (!stepper.isGone(nodeIds[behavior.getTargetNode(event)]!)) stepper.applyEvent(event);
-      yield;
-    }
-    return stepper.failure ?? clients.findViolation(stepper.cluster.at(-1) as number);
-  }
-  // This is a class because V8 is slow to create an object literal with a getter or a generator,
-  // and the search needs one of these objects for every state.
-  class Recovery implements CompletableCluster<string> {
-    readonly #stepper: ModelStepper;
-
-    constructor(cluster: Int32Array) {
-      this.#stepper = new ModelStepper(model, cluster, nodeIds);
-    }
-
-    get state(): number {
-      return internCluster(this.#stepper.cluster);
-    }
-
-    runRound(): boolean {
-      return this.#stepper.runRound();
-    }
-
-    *ask(): Generator<void, string | undefined> {
-      return this.#stepper.failure ?? (yield* checkFinalOperations(this.#stepper.cluster));
-    }
-  }
-  return {
-    checkNow: (cluster) => drainGenerator(checkFinalOperations(cluster)),
-    checkAfterRecovery: (cluster) =>
-      drainGenerator(runToCompletion(new Recovery(cluster), outcomeCache)),
-  };
-}
-
-/** Number of fault-free rounds to try. Most clusters stabilize within this many. */
-const MAX_ROUNDS = 5;
-
-/**
- * Returns whether the cluster stabilizes when the nodes' timers fire in round-robin order. A
- * cluster that doesn't may still stabilize under a different timer order.
- */
-export function settlesRoundRobin(
-  model: Model,
-  nodeIds: readonly EndpointId[],
-  cluster: Int32Array,
-  isSettled: (cluster: Int32Array) => boolean,
-): boolean {
-  const stepper = new ModelStepper(model, cluster, nodeIds);
-  for (let round = 0; round < MAX_ROUNDS; round++) {
-    if (stepper.runRound()) return false;
-    if (isSettled(stepper.cluster)) return true;
-  }
-  return false;
 }

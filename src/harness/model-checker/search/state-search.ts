@@ -111,14 +111,6 @@ export class StateSearch {
     if (this.#hasReduction) this.#internCanonical(this.#next);
   }
 
-  /** Returns a new search that starts at `state`, with no faults and no bound on timers. */
-  createFaultFreeSearch(state: number): StateSearch {
-    const start = Int32Array.from(this.read(state));
-    start[this.#nodeCount + 2] = 0;
-    const noFaults = { drops: 0, doubles: 0, kills: 0, emptyDisks: false, stayDown: false };
-    return new StateSearch(this.#model, start, noFaults, this.#stubborn);
-  }
-
   /** The number of states found so far. */
   get count(): number {
     return this.#states.count;
@@ -205,6 +197,9 @@ export class StateSearch {
     const faultCounts = this.#current[this.#nodeCount + 2] as number;
     const getNodeState = (node: number) =>
       behavior.states[this.#current[node] as number] as LocalNodeState;
+    let delaysClients = false;
+    for (let node = 0; node < this.#nodeCount; node++)
+      delaysClients ||= getNodeState(node).delaysClients;
     for (let node = 0; node < this.#nodeCount; node++) {
       const { isRunning, isGone, timers } = getNodeState(node);
       if (isGone) continue;
@@ -222,7 +217,7 @@ export class StateSearch {
       for (const event of timers) this.#applyEvent(event, 'normal', network, countsAfterTimer);
       // Elapsed time matters only if nodes read the clock.
       if (behavior.countsTime) this.#applyEvent(pass, 'normal', network, countsAfterTimer);
-      for (const event of clients.getEnabledRequests(history, node)) {
+      for (const event of delaysClients ? [] : clients.getEnabledRequests(history, node)) {
         this.#applyEvent(event, 'normal', network, faultCounts);
       }
       const countsAfterKill = this.#incrementCount(faultCounts, 'kills');

@@ -35,7 +35,8 @@ export function searchRegister(
           if ('body' in received && node >= servers) {
             const { type, value } = received.body;
             const reply = type === 'value' ? { type: 'read_ok', value } : { type: 'write_ok' };
-            history = recorder.recordReply(history, getOperationIndex(node, type), reply);
+            const client = `c${getOperationIndex(node, type)}`;
+            history = recorder.recordReply(history, client, { ...reply, in_reply_to: 1 });
           }
           for (const message of transitions.sent.getTuple(outcome.sent)) {
             const { src, body } = transitions.getMessage(message);
@@ -44,6 +45,7 @@ export function searchRegister(
               history = recorder.recordRequest(
                 history,
                 getOperationIndex(client, body.type),
+                `c${getOperationIndex(client, body.type)}`,
                 client,
               );
           }
@@ -53,7 +55,10 @@ export function searchRegister(
     },
   );
   const historyIds = Array.from({ length: histories?.count ?? 0 }, (_, history) => history);
-  return { search, findings: historyIds.flatMap((history) => histories?.check(history) ?? []) };
+  return {
+    search,
+    findings: historyIds.flatMap((history) => histories?.findViolation(history) ?? []),
+  };
 }
 
 /** Creates the histories for two clients that each write once and then read. */

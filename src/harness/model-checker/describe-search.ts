@@ -1,0 +1,63 @@
+import { hasInvariants } from '../cluster/simulated-node/validate-view.ts';
+import { formatCountedNoun } from '../utils/format.ts';
+import type { PreparedSearch } from './prepare.ts';
+import type { CheckerSettings } from './result.ts';
+import { MAX_IDENTICAL_MESSAGES } from './search/network-model.ts';
+
+/** What the search itself knows about its reductions. */
+interface SearchFacts {
+  hasRemovedMessages: boolean;
+  hasMergedStates: boolean;
+}
+
+/** Describes each simplification that a search made. */
+export function listReductions(
+  { program, bounds }: CheckerSettings,
+  { sendsOnStart, model, finalReads }: PreparedSearch,
+  { hasRemovedMessages, hasMergedStates }: SearchFacts,
+): string[] {
+  const { behavior, networks } = model;
+  // Stubborn links merge identical messages regardless of the timer bound.
+  const hint =
+    bounds.links === 'stubborn' ? '' : ' (disable with a timer bound, such as --timers 3)';
+  const reductions = [
+    sendsOnStart &&
+      'Messages that nodes send at initial startup are delivered before the search begins',
+    hasRemovedMessages && 'Obsolete messages, which can no longer have an effect, are removed',
+    networks.hasMerged &&
+      `A message that a timer resends is merged with an identical message in flight${hint}`,
+    networks.hasHitMessageLimit &&
+      `A link holds at most ${MAX_IDENTICAL_MESSAGES} identical messages at a time${hint}`,
+    (behavior.hasAbstraction || hasMergedStates) &&
+      "States that are equivalent under the view's `counts` or `symmetry` are merged",
+    behavior.usage.has('random') && 'Each node start uses one fixed sequence of random numbers',
+    behavior.usage.has('requests') && 'Request IDs are renumbered, because no node reads them',
+    behavior.countsTime &&
+      'Clocks advance in large steps, so most instants between two timers are skipped',
+    finalReads?.hasWaited === true &&
+      'Final reads run in one order and without faults (add a read to --operations to explore all orders)',
+    (bounds.kills > 0 || /^\s*kill /m.test(bounds.script ?? '')) &&
+      'A killed node restarts an hour after its last start, so quick restarts are not explored',
+    program.stores &&
+      'Disk writes sync at once, so no request, message, or kill occurs during a sync (`maelstate explore` tests this)',
+  ];
+  return reductions.filter((reduction) => typeof reduction === 'string');
+}
+
+/** Describes each check that a complete search ran. */
+export function listChecks(
+  { program: { view } }: CheckerSettings,
+  { ids, operations, model, finalReads, invariants }: PreparedSearch,
+): string[] {
+  const { succeededCount } = model.clients;
+  const schedule = invariants.defersFinalReads ? 'on some path' : 'after recovery';
+  const checks = [
+    `setup of ${formatCountedNoun(ids.length, 'node')}`,
+    view && hasInvariants(view) ? 'invariants in every state' : 'no invariants',
+    view?.settled && '`settled`',
+    operations.length > 0 &&
+      `replies to ${formatCountedNoun(operations.length, 'operation')} (${succeededCount} can succeed)`,
+    finalReads && `final reads ${schedule} from every state`,
+  ];
+  return checks.filter((check) => typeof check === 'string');
+}

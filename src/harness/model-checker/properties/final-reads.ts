@@ -1,0 +1,82 @@
+import type { EndpointId } from '../../../node/wire/message.ts';
+import { type CompletableCluster, runToCompletion } from '../../player/ending.ts';
+import { drainGenerator, type Turns } from '../../stepper/turns.ts';
+import { TupleInterner } from '../search/interning.ts';
+import { type Model, ModelStepper } from './model-stepper.ts';
+import type { Violation } from './violation.ts';
+
+/**
+ * Checks the final reads. They run on a copy of a cluster state, so they add no states to the
+ * search. A cluster state consists of the node state IDs, the network ID, and the history ID.
+ */
+export class FinalReadChecker {
+  /** Whether a final read has needed a message or a timer. */
+  hasWaited = false;
+  readonly #model: Model;
+  readonly #nodeIds: readonly EndpointId[];
+  readonly #timeoutMs: number;
+  readonly #states = new TupleInterner();
+  /** The outcome of recovery from each state. */
+  readonly #outcomes = new Map<unknown, Violation | undefined>();
+
+  /** @param timeoutMs How long a client waits for a reply. */
+  constructor(model: Model, nodeIds: readonly EndpointId[], timeoutMs: number) {
+    this.#model = model;
+    this.#nodeIds = nodeIds;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Checks final reads that are sent immediately, to one node after another. */
+  checkNow(cluster: Int32Array): Violation | undefined {
+    const stepper = new ModelStepper(this.#model, cluster, this.#nodeIds);
+    for (const [node, id] of this.#nodeIds.entries()) {
+      if (!stepper.isGone(id) && stepper.performFinalRead(node, this.#timeoutMs))
+        this.hasWaited = true;
+    }
+    return getFailure(stepper) ?? this.#model.clients.findViolation(stepper.cluster.at(-1)!);
+  }
+
+  /** Checks final reads that are sent after a run without faults. See `runToCompletion`. */
+  checkAfterRecovery(cluster: Int32Array): Violation | undefined {
+    const recovery = new Recovery(this, new ModelStepper(this.#model, cluster, this.#nodeIds));
+    return drainGenerator(runToCompletion(recovery, this.#outcomes));
+  }
+
+  /** Returns an ID that is equal for equivalent cluster states. */
+  intern(cluster: Int32Array): number {
+    const { behavior, networks } = this.#model;
+    if (!behavior.hasAbstraction) return this.#states.intern(cluster);
+    const messages = networks.getMessages(cluster.at(-2)!);
+    const [nodes, history] = [cluster.subarray(0, -2), cluster.subarray(-1)];
+    return this.#states.intern(behavior.getEquivalenceKey(nodes, messages, history, networks));
+  }
+}
+
+// This is a class because V8 is slow to create an object literal with a getter or a generator, and
+// the search needs one of these objects for every state.
+class Recovery implements CompletableCluster<Violation> {
+  readonly #checker: FinalReadChecker;
+  readonly #stepper: ModelStepper;
+
+  constructor(checker: FinalReadChecker, stepper: ModelStepper) {
+    this.#checker = checker;
+    this.#stepper = stepper;
+  }
+
+  get state(): number {
+    return this.#checker.intern(this.#stepper.cluster);
+  }
+
+  runRound(): boolean {
+    return this.#stepper.runRound();
+  }
+
+  *ask(): Turns<Violation | undefined> {
+    yield;
+    return getFailure(this.#stepper) ?? this.#checker.checkNow(this.#stepper.cluster);
+  }
+}
+
+function getFailure({ failure }: ModelStepper): Violation | undefined {
+  return failure === undefined ? undefined : { kind: 'node', text: failure };
+}

@@ -1,0 +1,92 @@
+import type { NodeProgram } from '../../../node/api/define-node.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
+import type { Turns } from '../../stepper/turns.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import { type Bounds, DEFAULT_BOUNDS } from '../bounds.ts';
+import { INITIAL_MODE, type PreparedSearch, prepareSearch } from '../prepare.ts';
+import { ModelStepper } from './model-stepper.ts';
+
+/*
+ * Decides whether a cluster can become stable when it continues without faults and without bounds.
+ * One schedule that succeeds proves it. One that fails proves nothing, because timers that fire in
+ * lockstep keep some correct protocols, such as leader election, from making progress.
+ */
+
+/** The number of ordinary rounds to try. Most clusters stabilize within this many. */
+const ORDINARY_ROUNDS = 5;
+const MAX_ROUNDS = 20;
+
+/** Before each later round, this much time passes on nodes that read the clock. */
+const PAUSE_MS = 86_400_000;
+
+/** Limits on the states to explore from a state of a search, and from the end of a scenario. */
+const MAX_STATES_BEYOND_BOUNDS = 2000;
+const MAX_STATES_AFTER_SCENARIO = 10_000;
+
+/** `stuck` means that every fault-free schedule was explored. */
+export type Settling = 'settles' | 'stuck' | 'unknown';
+
+/**
+ * Returns whether the cluster stabilizes when the nodes' timers fire in turn.
+ *
+ * @param cluster The node state IDs, the network ID, and the history ID.
+ */
+export function settlesInRounds(prepared: PreparedSearch, cluster: Int32Array): boolean {
+  const { model, ids, invariants } = prepared;
+  const stepper = new ModelStepper(model, cluster, ids);
+  // With an abstraction, the clock isn't part of the state, so a pause would affect later traces.
+  const canPause = model.behavior.countsTime && !model.behavior.hasAbstraction;
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    if (canPause && round >= ORDINARY_ROUNDS)
+      for (const id of ids)
+        stepper.applyNodeStep(id, { verb: 'pass', ms: PAUSE_MS, isPause: true });
+    if (stepper.runRound()) return false;
+    if (invariants.isSettled(stepper.cluster)) return true;
+  }
+  return false;
+}
+
+/** Searches the fault-free schedules for a stable state. `cluster` is as for `settlesInRounds`. */
+export function* searchForSettling(
+  prepared: PreparedSearch,
+  cluster: Int32Array,
+  maxStates = MAX_STATES_BEYOND_BOUNDS,
+): Turns<Settling> {
+  const search = prepared.createFaultFreeSearch(cluster);
+  for (let state = 0; state < maxStates; state++) {
+    while (state === search.count && !search.isComplete) search.expand();
+    if (state === search.count) return 'stuck';
+    if (prepared.invariants.isSettled(search.read(state).subarray(0, -1))) return 'settles';
+    yield;
+  }
+  return 'unknown';
+}
+
+/**
+ * Decides whether the cluster can stabilize after a scenario. The result is `unknown` for a node
+ * that the model checker doesn't support.
+ */
+export function* checkSettlingAfter(
+  program: NodeProgram,
+  workload: Workload,
+  choices: readonly string[],
+  links: Bounds['links'],
+): Turns<Settling> {
+  const script = [...choices, 'heal'].join('\n');
+  const bounds = { ...DEFAULT_BOUNDS, operations: 0, script, links };
+  try {
+    for (let mode = INITIAL_MODE; ;) {
+      const prepared = prepareSearch(program, workload, bounds, mode);
+      const cluster = prepared.start.subarray(0, -1);
+      const settling = settlesInRounds(prepared, cluster)
+        ? 'settles'
+        : yield* searchForSettling(prepared, cluster, MAX_STATES_AFTER_SCENARIO);
+      const finerMode = prepared.getRequiredMode();
+      if (!finerMode) return settling;
+      mode = finerMode;
+    }
+  } catch (error) {
+    if (error instanceof UsageError) return 'unknown';
+    throw error;
+  }
+}
