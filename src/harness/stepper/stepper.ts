@@ -115,7 +115,8 @@ export class Stepper extends BaseStepper<StepperMessage> {
         this.effects.push({ type: 'answered', node, question, reply }),
     });
     const { view } = subject;
-    this.#invariantMonitor = view && hasInvariants(view) ? new InvariantMonitor(view) : undefined;
+    this.#invariantMonitor =
+      view && hasInvariants(view) ? new InvariantMonitor(view, true) : undefined;
     for (const step of choices) this.choose(step);
   }
 

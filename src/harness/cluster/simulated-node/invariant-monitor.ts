@@ -53,13 +53,19 @@ export function createNodeStoppedFinding(node: EndpointId, failure?: string): Fi
  */
 export class InvariantMonitor {
   readonly #view: View<never>;
+  readonly #rereadsSnapshots: boolean;
   readonly #lastObserved = new Map<
     EndpointId,
     { node: MonitoredNode; snapshot: unknown; view: NodeView }
   >();
   #stateViolation: MonitoredViolation | undefined;
 
-  constructor(view: View<never>) {
+  /**
+   * @param rereadsSnapshots Whether to also read a snapshot that is the same object as before. That
+   *   is slower, but finds an action that updates the context in place without `assign`.
+   */
+  constructor(view: View<never>, rereadsSnapshots = false) {
+    this.#rereadsSnapshots = rereadsSnapshots;
     this.#view = validateView(view);
   }
 
@@ -88,7 +94,7 @@ export class InvariantMonitor {
       const before = observed?.node === node ? observed : undefined;
       if (!isRunning || !snapshot) {
         if (this.#lastObserved.delete(id)) changedNodeId = id;
-      } else if (before?.snapshot !== snapshot) {
+      } else if (this.#rereadsSnapshots || before?.snapshot !== snapshot) {
         const view = captureView(this.#view, snapshot, before?.view);
         this.#lastObserved.set(id, { node, snapshot, view });
         if (view === before?.view) continue;
