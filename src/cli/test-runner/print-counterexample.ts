@@ -1,6 +1,6 @@
 import { basename, dirname, relative } from 'node:path';
 import { quoteForShell } from '../../bundler/launch/shell-words.ts';
-import { getRelativeImportPath } from '../../bundler/node-file.ts';
+import { classifyNodeFile, getRelativeImportPath } from '../../bundler/node-file.ts';
 import type { ScenarioTarget } from '../../harness/stepper/stepper.ts';
 import { describeStep } from '../../harness/player/describe-step.ts';
 import { runWithPromises } from '../../harness/player/check-scenario.ts';
@@ -45,6 +45,7 @@ export async function printCounterexample(
   writeText(output, `${script}\n`);
   const about = {
     file: basename(bin),
+    isBuilt: classifyNodeFile(bin) === 'built',
     workload: workload.module ? getRelativeImportPath(bin, workload.module) : workload.name,
     hasView: view !== undefined,
     options,

@@ -5,6 +5,8 @@ export type TestRunnerModule = '@jest/globals' | 'vitest' | 'node:test';
 export interface ScenarioTestSubject {
   /** The file name of the node's module. */
   file: string;
+  /** Whether the file is the output of `maelstate build`, which includes the view. */
+  isBuilt?: boolean;
   /** A built-in workload name, or the import path of a custom workload, such as `./booking.ts`. */
   workload: string;
   /** Whether the node's module exports a `view`, which may define invariants. */
@@ -15,7 +17,7 @@ export interface ScenarioTestSubject {
 
 /** Generates the source of a test that replays a scenario and expects no violations. */
 export function generateScenarioTest(
-  { file, workload, hasView, options = {} }: ScenarioTestSubject,
+  { file, isBuilt, workload, hasView, options = {} }: ScenarioTestSubject,
   choices: readonly string[],
   runner: TestRunnerModule,
 ): string {
@@ -24,7 +26,7 @@ export function generateScenarioTest(
   const hasOptions = Object.keys(options).length > 0;
   const properties = [
     'node',
-    hasView && 'view',
+    hasView && !isBuilt && 'view',
     hasOptions && 'options',
     isCustomWorkload ? 'workload' : `workload: ${quote(workload)}`,
     'choices',
@@ -34,10 +36,12 @@ export function generateScenarioTest(
     usesAssert && "import assert from 'node:assert/strict';",
     `import { ${usesAssert ? '' : 'expect, '}it } from '${runner}';`,
     "import { play } from 'maelstate/testing';",
-    `import node${hasView ? ', { view }' : ''} from ${quote(`./${file}`)};`,
+    !isBuilt && `import node${hasView ? ', { view }' : ''} from ${quote(`./${file}`)};`,
     isCustomWorkload && `import workload from ${quote(workload)};`,
     '',
     "it('replays the scenario without violations', async () => {",
+    isBuilt &&
+      `  const node = new URL(${quote(`./${encodeURIComponent(file)}`)}, import.meta.url);`,
     hasOptions && `  const options = ${JSON.stringify(options)};`,
     `  const choices = ${JSON.stringify(choices, null, 4).replace(/\n]$/, ',\n  ]')}.join('\\n');`,
     `  const violations = await play({ ${properties.filter(Boolean).join(', ')} });`,
