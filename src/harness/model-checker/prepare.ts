@@ -58,7 +58,7 @@ export function prepareSearch(
 ) {
   if (program.startSidecar) {
     throw new UsageError(
-      "The model checker doesn't support durable actors. Use `maelstate explore -w actors` to test this node.",
+      "The model checker doesn't support durable actors. Test them with `maelstate test -w actors --simulate` instead.",
     );
   }
   const { countsTime, mergesMore } = mode;
