@@ -29,9 +29,9 @@ export interface NodeView {
   logBase?: number;
   /**
    * Whether the node is blocked. `maelstate verify` reports a node that stays blocked forever. Set
-   * it to `false` if the node may remain in this state. By default, a client is blocked until it
-   * gets a reply, and a node is blocked if it only reacts to other nodes and no further step is
-   * possible.
+   * it to `false` if the node may remain in this state. By default, a node is blocked if it only
+   * reacts to other nodes and no further step is possible. A client that never gets a reply is
+   * reported regardless of this value.
    */
   waits?: boolean;
 }
