@@ -61,6 +61,14 @@ interface BackpressureSink {
   drained(): Promise<void>;
 }
 
+/**
+ * Calls `report` after the grace period. If the event loop stalled, the timer fires before pending
+ * output is read, so this also waits until the event loop has polled for I/O.
+ */
+function afterGracePeriod(report: () => void): void {
+  setTimeout(() => setImmediate(report), OUTPUT_GRACE_PERIOD_MS);
+}
+
 /** Runs each node as a child process that speaks the Maelstrom protocol on stdin and stdout. */
 export class ProcessHost implements Host {
   readonly #options: ProcessHostOptions;
@@ -138,7 +146,7 @@ class NodeProcess implements HostedNode {
       this.#signal('SIGKILL'); // Kill any remaining children of the node.
       this.#exit = { code, signal };
       stopWatchdog();
-      setTimeout(() => this.#failOnExit(), OUTPUT_GRACE_PERIOD_MS);
+      afterGracePeriod(() => this.#failOnExit());
     });
     this.#child.once('close', () => this.#failOnExit());
     this.#child.stdin?.on('error', () => {}); // The exit handler reports a more useful error.
@@ -319,7 +327,7 @@ class NodeProcess implements HostedNode {
   #rejectOutput(description: string, advice: string, line?: PrintedLine): void {
     if (this.#isTerminated || this.#invalidOutput) return;
     this.#invalidOutput = { what: description, advice, line, lines: [] };
-    setTimeout(() => this.#reportInvalidOutput(), OUTPUT_GRACE_PERIOD_MS);
+    afterGracePeriod(() => this.#reportInvalidOutput());
   }
 
   #reportInvalidOutput(): void {

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -66,6 +66,30 @@ it('ProcessHost reports that a node exited even if kill() is called immediately 
   while (pids.length === 0 || pids.some(isRunning)) await setImmediate();
   node.kill();
   expect(problems).toEqual(['Node n0 exited unexpectedly with code 3']);
+});
+
+it('ProcessHost quotes pending output if the event loop stalls during the grace period', async () => {
+  const [proceed, printed] = [join(folder, 'proceed'), join(folder, 'printed')];
+  // A blank line is invalid output, and the finding quotes the line that follows it.
+  const script = `printf '[1]\\n\\n'; until [ -e ${proceed} ]; do sleep 0.01; done; echo details; touch ${printed}; cat`;
+  const host = new ProcessHost({ bin: '/bin/sh', args: ['-c', script] });
+  const stallUntilPrinted = () => {
+    writeFileSync(proceed, '');
+    // Blocks for longer than the grace period.
+    do Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+    while (!existsSync(printed));
+  };
+  const finding = await new Promise((resolve) => {
+    const node = host.launch('n0', {
+      onMessage: () => void setImmediate().then(stallUntilPrinted),
+      onInvalidOutput: (found) => {
+        resolve(found);
+        node.kill();
+      },
+      onFailure: () => {},
+    });
+  });
+  expect(JSON.stringify(finding)).toContain('details');
 });
 
 function isRunning(pid: number): boolean {
