@@ -181,6 +181,19 @@ describeWithBrowser('documentation site', () => {
     await page.close();
   });
 
+  it.each(['configuration', 'metrics'])(
+    'the %s reference does not break the names in its first column across lines',
+    async (name) => {
+      const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+      await page.goto(`${address}/docs/reference/${name}.html`);
+      const lineCounts = await page
+        .locator('td:first-child code')
+        .evaluateAll((names) => names.map((code) => code.getClientRects().length));
+      expect(new Set(lineCounts)).toEqual(new Set([1]));
+      await page.close();
+    },
+  );
+
   it('renders a chapter with JavaScript disabled', async () => {
     const context = await browser.newContext({ javaScriptEnabled: false });
     const page = await context.newPage();
