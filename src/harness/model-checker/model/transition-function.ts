@@ -316,7 +316,7 @@ export class TransitionFunction {
     const previous = this.states[before];
     const view = this.#view;
     const violation =
-      view && previous?.isRunning && snapshot
+      view && previous?.isRunning && snapshot && previous.viewId !== viewId
         ? checkTransitionInvariant(view, id, this.views[previous.viewId]!, this.views[viewId]!)
         : undefined;
     return { viewId, failure: modelNode.failure ?? violation };

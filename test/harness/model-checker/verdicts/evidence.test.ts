@@ -198,6 +198,11 @@ it.each([true, false])('verify rejects an invariant that returns %s', async (res
   );
 });
 
+it('verify, like the simulator, checks a transition only if the view changes', async () => {
+  const view = { node: () => ({ values: [] }), transitionInvariant: () => 'changed' };
+  expect((await modelCheckMachine(echoNode, 'echo', oneRequest, view)).end).toBe('complete');
+});
+
 it('verify says that it does not support durable actors', () => {
   const program = { startSidecar: () => {} } as never;
   expect(() => prepareSearch(program, findWorkload('echo'), DEFAULT_BOUNDS, INITIAL_MODE)).toThrow(
