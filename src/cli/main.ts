@@ -10,7 +10,9 @@ process.once('uncaughtException', (error) => {
 });
 const words = process.argv.slice(2);
 // Output from the user's modules must not mix with a command's result, such as JSON or a diagram.
-if (words[0] !== 'run') Object.assign(console, new Console(process.stderr));
+// A service keeps its console, and the library behind `complete` prints its result with console.log.
+if (words[0] !== 'run' && words[0] !== 'complete')
+  Object.assign(console, new Console(process.stderr));
 redirectNodeConsole();
 process.exitCode = await runCommand(words);
 
