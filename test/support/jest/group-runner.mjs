@@ -7,14 +7,14 @@ const sharedSandbox = {
 };
 
 /** The test files that replace a module, a global, or a method of `process`. Slow tests also run alone. */
-const ISOLATED_FILES = [
+const ISOLATED_FILES = new Set([
   'test/node/storage/failing-disk.test.ts',
   'test/service/actors/differential/back-ends.test.ts',
   'test/service/actors/host/effect-runner.test.ts',
   'test/service/actors/migration/property.test.ts',
   'test/service/actors/system/heap-scan.test.ts',
   'test/service/http/authorize.test.ts',
-];
+]);
 
 /** The directories whose subdirectories are separate groups. */
 const LARGE_DIRECTORIES = new Set(['test', 'test/harness', 'test/service']);
@@ -22,7 +22,7 @@ const LARGE_DIRECTORIES = new Set(['test', 'test/harness', 'test/service']);
 /** Returns the name of a test file's group: its directory, or its own path if it runs alone. */
 function getGroupName({ path, context }) {
   const file = relative(context.config.rootDir, path).replaceAll(sep, '/');
-  if (file.endsWith('.slow.test.ts') || ISOLATED_FILES.includes(file)) return file;
+  if (file.endsWith('.slow.test.ts') || ISOLATED_FILES.has(file)) return file;
   let [name, ...subdirectories] = dirname(file).split('/');
   while (LARGE_DIRECTORIES.has(name) && subdirectories.length > 0)
     name += `/${subdirectories.shift()}`;
