@@ -30,11 +30,18 @@ it('verify finds an add that is lost when a node restarts with an empty disk', a
   const bounds = { timers: 0, kills: 1 };
   expect(await modelCheck(gCounter, bounds)).toMatchObject({ end: 'complete' });
   const { choices } = await modelCheck(gCounter, { ...bounds, emptyDisks: true });
-  expect(choices).toEqual(['start 2', 'ask n1 add 2', 'kill n1', 'restart n1 empty']);
+  expect(choices).toEqual([
+    'start 2',
+    'ask n1 add 2',
+    'kill n1',
+    'pass n1 3599990',
+    'restart n1 empty',
+  ]);
 });
 
 it('verify starts from a script that restarts a node with an empty disk', async () => {
   const script = 'start 2\nask n1 add 2\nkill n1\nrestart n1 empty';
   const result = await modelCheck(gCounter, { script, operations: 0, timers: 0 });
-  expect(result).toMatchObject({ end: 'problem', choices: script.split('\n') });
+  const choices = script.split('\n').toSpliced(3, 0, 'pass n1 3599990');
+  expect(result).toMatchObject({ end: 'problem', choices });
 });
