@@ -31,14 +31,14 @@ export interface AuthorizeRequest {
  *
  * @param id The ID of the requested actor, which may not exist yet. It is `undefined` for requests
  *   that need service-wide access, such as a list, and for services without actors.
- * @param request What the caller wants to do. A callback that ignores it lets a user send any event
- *   to their actors, choose their input, and delete them.
+ * @param request An `AuthorizeRequest`, which says what the caller wants to do. A callback that
+ *   ignores it lets a user send any event to their actors, choose their input, and delete them. The
+ *   parameter is optional and untyped here, so that code can call a callback with only an ID.
  */
-export type Authorize = {
-  // This signature lets an application call its own one-parameter callback with only an ID.
-  (id: string | undefined, ...rest: never[]): Decision;
-  (id: string | undefined, request: AuthorizeRequest): Decision;
-};
+export type Authorize = (id: string | undefined, request?: any) => Decision;
+
+/** An `Authorize` callback as `fetch` calls it, which gives an inline callback its parameter types. */
+export type AuthorizeCallback = (id: string | undefined, request: AuthorizeRequest) => Decision;
 
 type Decision = boolean | undefined | Promise<boolean | undefined>;
 
@@ -68,7 +68,7 @@ export interface AccessControl {
 export async function fetchIfAuthorized(
   app: Hono,
   request: Request,
-  authorize?: Authorize | FrameworkArgument,
+  authorize?: AuthorizeCallback | FrameworkArgument,
 ): Promise<Response> {
   if (typeof authorize !== 'function') return app.fetch(request);
   const failures: unknown[] = [];

@@ -3,13 +3,13 @@ import { type Context, Hono } from 'hono';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { STARTING_MS } from '../local-requests.ts';
 import { errorResponse, json } from './responses.ts';
-import type { Authorize, FrameworkArgument } from './authorize.ts';
+import type { AuthorizeCallback, FrameworkArgument } from './authorize.ts';
 import { PROBES } from './health-endpoints.ts';
 
-type Env = { Bindings: { authorize?: Authorize | FrameworkArgument } };
+type Env = { Bindings: { authorize?: AuthorizeCallback | FrameworkArgument } };
 
 interface Member {
-  fetch(request: Request, authorize?: Authorize | FrameworkArgument): Promise<Response>;
+  fetch(request: Request, authorize?: AuthorizeCallback | FrameworkArgument): Promise<Response>;
   ended: Promise<string | undefined>;
 }
 
@@ -56,7 +56,10 @@ export class ServiceGroupApp {
     });
   }
 
-  async fetch(request: Request, authorize?: Authorize | FrameworkArgument): Promise<Response> {
+  async fetch(
+    request: Request,
+    authorize?: AuthorizeCallback | FrameworkArgument,
+  ): Promise<Response> {
     return this.#app.fetch(request, { authorize });
   }
 

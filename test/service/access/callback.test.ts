@@ -77,6 +77,20 @@ test('the callback of a replicated service receives the type and the fields', as
   ]);
 });
 
+test('a field named __proto__ does not supply the fields of a replicated service', async () => {
+  const fields = JSON.parse('{"__proto__":{"lock":"a","owner":"ann"}}');
+  expect(await createCaller(shop.locks, '/api/locks')(post('acquire', fields))).toMatchObject({
+    status: 400,
+  });
+});
+
+test('a one-parameter callback can be wrapped and called with only an ID', () => {
+  const isAnn: Authorize = (id) => id === 'ann';
+  const wrapped: Authorize = (...args) => isAnn(...args);
+  expect(['ann', 'bob'].filter(wrapped)).toEqual(['ann']);
+  expect(wrapped.call(null, 'ann')).toBe(true);
+});
+
 test('a field for tests needs both service-wide access and access to the ID', async () => {
   const call = post('start', { id: 'bob:journal', hasJournal: true });
   const getStatus = async (authorize: Authorize) => (await callOrders(authorize)(call)).status;
