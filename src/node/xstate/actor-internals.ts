@@ -23,13 +23,13 @@ const STOPPED = 2;
 export const toInternals = (actor: object) => actor as ActorInternals;
 
 /**
- * Returns whether an object has the members of an XState actor, from any copy of XState. Data can't
- * imitate them, because they include an own property that is a function.
+ * Returns whether an object has the members of an XState actor, from any copy of XState. One of
+ * them is a function, which data can't carry.
  */
 export const hasActorMembers = (value: object): boolean =>
   '_parent' in value &&
   'sessionId' in value &&
-  typeof Object.getOwnPropertyDescriptor(value, 'send')?.value === 'function';
+  typeof (value as { send?: unknown }).send === 'function';
 
 /** Returns whether an actor has started and hasn't stopped. */
 export const isRunning = (actor: object): boolean =>

@@ -20,7 +20,7 @@ import {
   isStateMachine,
 } from '../../../node/xstate/internals.ts';
 import { encodeTaggedJson, pack, decodeTaggedJson, unpack } from '../serialization.ts';
-import { isPlainObject, ValueError } from '../values/properties.ts';
+import { isError, isPlainObject, ValueError } from '../values/properties.ts';
 import { indexConfigPaths } from './config-paths.ts';
 import {
   type StartRecord,
@@ -179,7 +179,8 @@ type MachineSnapshotFields = Parameters<AnyStateMachine['resolveState']>[0];
 /** Returns whether a value is an XState actor, including a placeholder for a stopped actor. */
 export function isActor(value: unknown): value is SystemActor {
   if (typeof value !== 'object' || value === null) return false;
-  return hasActorMembers(value) && !isPlainObject(value);
+  // A decoded error inherits the methods of its class, which could include `send`.
+  return hasActorMembers(value) && !isPlainObject(value) && !isError(value);
 }
 
 /**
