@@ -54,6 +54,7 @@ const limits: Row[] = [
   ['Watched actors', 'MAX_WATCHED', 'WATCHED_MS'],
   ['Definitions of a sharded', 'MAX_DEFINITIONS'],
   ['waits for a definition', 'ROLLBACK_AFTER_MS'],
+  ['Digits of a', 'MAX_BIGINT_DIGITS'],
   ['New data written', 'MAX_CHANGE_LENGTH'],
   ['Growth of an actor', 'MAX_GROWTH_WHEN_FULL'],
   ["Nesting depth of an actor's", 'encoder.ts:MAX_DEPTH'],

@@ -137,6 +137,14 @@ export function assertStateExists(machine: AnyStateMachine, state: StateValue): 
   throw new RpcError('malformed-request', text);
 }
 
+/** The time to convert between a `bigint` and text grows faster than the number of digits. */
+const MAX_BIGINT_DIGITS = 10_000;
+
+function parseBigInt(digits: unknown): bigint {
+  if (typeof digits === 'string' && digits.length <= MAX_BIGINT_DIGITS) return BigInt(digits);
+  throw new TypeError(`a bigint must be a string of at most ${MAX_BIGINT_DIGITS} digits`);
+}
+
 /** @throws RpcError if a packed value in a request is malformed, too deeply nested, or expands too much */
 export function checkPackedValues({
   type,
@@ -152,7 +160,7 @@ export function checkPackedValues({
   const packedFields = type === 'start' ? { input: packed, at } : { event: packed };
   for (const [name, text] of Object.entries(packedFields)) {
     try {
-      if (typeof text === 'string') checkExpansion(unpack(text));
+      if (typeof text === 'string') checkExpansion(unpack(text, { BigInt: parseBigInt }));
     } catch (error) {
       const reason =
         error instanceof RangeError
