@@ -25,12 +25,17 @@ async function start(machine: object = order, options?: ServeOptions) {
   return { service, call, get: (route: string) => call({ method: 'GET', route }) };
 }
 
+class SendError extends Error {
+  send() {}
+}
+
 const actorMembers = { _parent: null, sessionId: 's', id: 1n };
 const snapshotMembers = { machine: { __xstatenode: true }, value: 'missing', historyValue: {} };
 
 test.each([
   ['an array', Object.assign([7], actorMembers), [7]],
   ['an error', Object.assign(new Error('text'), actorMembers), 'text'],
+  ['an error with a send method', Object.assign(new SendError('text'), actorMembers), 'text'],
   ['an object', { ...snapshotMembers, at: 1n }, { ...snapshotMembers, at: '1' }],
 ])('%s that imitates an actor or a snapshot is stored as data', async (_, item, shown) => {
   const { service, get } = await start();
@@ -161,6 +166,24 @@ test('a test is generated for an actor with many strings that look masked', asyn
   const item = Array.from({ length: 50_000 }, (_, index) => `${index}(hidden)`);
   await service.send('a', { type: 'add', item });
   expect((await get('/a/history?as=test')).text).toContain('"49999(hidden)"');
+});
+
+test('a test is generated for a payload with a property named __proto__', async () => {
+  const { service, get } = await start();
+  await service.send('a', { type: 'add', item: JSON.parse('{"__proto__":1}') });
+  expect(await get('/a/history?as=test')).toMatchObject({
+    status: 200,
+    text: expect.stringContaining('__proto__'),
+  });
+});
+
+test.each([
+  [10_000, 200],
+  [10_001, 400],
+])('a bigint of %i digits gets HTTP %i', async (digits, status) => {
+  const { call } = await start();
+  const packed = pack({ type: 'add', item: BigInt('9'.repeat(digits)) });
+  expect(await call(post('send', { id: 'a', packed }))).toMatchObject({ status });
 });
 
 test('a long line with many credentials is masked', () => {
