@@ -26,6 +26,11 @@ test.each(commands)(
   },
 );
 
+test('status reports an unreachable service if a global option comes first', async () => {
+  const address = `http://127.0.0.1:${await findFreePort()}`;
+  expect(await run(['--no-color', 'status', '--address', address])).toMatchObject({ status: 1 });
+});
+
 test.each([...commands, ['ask', ['list'], 1], ['retry', [], 1], ['member', ['add', 'n1'], 1]])(
   '%s reports that NATS is down',
   async (name, args, status) => {
@@ -50,6 +55,11 @@ describe('with another server at the address', () => {
   ])('status maps HTTP %i to exit code %i', async (httpStatus, status) => {
     const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${httpStatus}`;
     expect(await run(['status', '--address', address])).toMatchObject({ status });
+  });
+
+  test('status of one actor maps HTTP 502 to exit code 1', async () => {
+    const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/502`;
+    expect(await run(['status', '42', '--address', address])).toMatchObject({ status: 1 });
   });
 });
 

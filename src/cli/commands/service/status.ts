@@ -26,11 +26,13 @@ const NOT_READY_STATUS = 1;
  */
 export async function runStatusCommand(location: ServiceLocation, actor?: string): Promise<number> {
   if (actor !== undefined) {
-    return withServiceClient({ ...location, timeout: 5 }, async (client) => {
+    const exitCode = await withServiceClient({ ...location, timeout: 5 }, async (client) => {
       const details = (await client.ask({ type: 'get', id: actor }, true)) as ActorDetails;
       const history = (await client.ask({ type: 'history', id: actor }, true)) as ActorHistory;
       process.stdout.write(`${describeActor(actor, details)}\n\n${formatActorHistory(history)}\n`);
     });
+    // These requests only read, so an unknown outcome is an ordinary failure.
+    return exitCode === 0 ? READY_STATUS : NOT_READY_STATUS;
   }
   const { nats, cluster } = location;
   const reports = nats
