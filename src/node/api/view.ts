@@ -84,7 +84,7 @@ export interface View<C> {
    */
   settled?(nodes: readonly SeenNode[]): boolean;
   /**
-   * Checks one step of a running node, like an action property in TLA+.
+   * Checks each step that changes the view of a running node, like an action property in TLA+.
    *
    * @param before The node's view before the step.
    * @param after The node's view after the step.

@@ -93,7 +93,7 @@ it.each(['node', 'problem', 'settled', 'misstep', 'counts'])(
     const fail = () => {
       throw new TypeError('no such thing');
     };
-    const invalidView = { node: () => ({}), [name]: fail } as View<NodeInput>;
+    const invalidView = { node: view.node, [name]: fail } as View<NodeInput>;
     const result = modelCheckMachine(
       createRivals(() => true),
       'echo',
@@ -107,7 +107,7 @@ it.each(['node', 'problem', 'settled', 'misstep', 'counts'])(
 it.each(['node', 'message', 'problem', 'settled', 'misstep', 'counts', 'symmetry'])(
   'verify shows an example when view.%s is not a function',
   async (name) => {
-    const invalidView = { node: () => ({}), [name]: true } as unknown as View<NodeInput>;
+    const invalidView = { node: view.node, [name]: true } as unknown as View<NodeInput>;
     const result = modelCheckMachine(
       createRivals(() => true),
       'echo',
