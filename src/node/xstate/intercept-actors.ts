@@ -17,17 +17,14 @@ export interface CustomAction {
   params: unknown;
 }
 
-/** Returns the context that a new actor starts with, given XState's initial context. */
-export type ContextCopier = (context: unknown, input: unknown) => unknown;
-
 /** The operations of an XState actor system that `createInterceptedActor` hands over to its caller. */
 export interface ActorHooks<A extends AnyActor> {
   /** Called for each new actor before it has a snapshot. Returns the actor's identity. */
   identify(actor: A): { id: string; sessionId: string };
   /** Called for each new actor after `identify`. Returns an observer that follows the parent's `onSnapshot`. */
   prepare(actor: A): Observer<unknown>;
-  /** Called once for each machine, before any of its actors runs. */
-  createContextCopier(machine: AnyStateMachine): ContextCopier;
+  /** Returns the context of a new actor whose machine has a literal `context`. */
+  copyLiteralContext(context: unknown): unknown;
   /** Replaces the execution of a custom action, at the moment when XState would execute it. */
   execute(action: CustomAction): void;
   /** Replaces the notification of an actor's `on` listeners. */
@@ -85,12 +82,13 @@ function interceptSystem<A extends AnyActor>(publicSystem: object, hooks: ActorH
   Object.assign(system.scheduler, hooks.scheduler);
 }
 
+/** The property of an intercepted actor that holds its hooks. */
 const INTERCEPTED = Symbol('intercepted');
 
 function interceptActor<A extends AnyActor>(actor: A, hooks: ActorHooks<A>): void {
   const { _actorScope: scope, _syncSnapshot: syncsSnapshot } = toInternals(actor);
   const identity = hooks.identify(actor);
-  Object.assign(actor, identity, { [INTERCEPTED]: true });
+  Object.assign(actor, identity, { [INTERCEPTED]: hooks });
   Object.assign(scope, identity);
   scope.emit = (event) => hooks.emit(actor, event);
   const { actionExecutor: execute } = scope;
@@ -99,33 +97,26 @@ function interceptActor<A extends AnyActor>(actor: A, hooks: ActorHooks<A>): voi
     const isCustom = action.exec && !action.type?.startsWith('xstate.');
     execute(isCustom ? { ...action, exec: () => hooks.execute(action as CustomAction) } : action);
   };
-  if (isStateMachine(actor.logic)) interceptInitialContext(actor.logic, hooks);
+  if (isStateMachine(actor.logic)) interceptLiteralContext(actor.logic);
   const observer = hooks.prepare(actor);
   if (syncsSnapshot) subscribeAfterParent(actor, observer);
   else subscribe(actor, observer);
 }
 
 /** The private method of a machine that creates the snapshot in which entry actions start. */
-type GetPreInitialState = (
-  scope: AnyActorScope,
-  event: { input?: unknown },
-  queue: unknown,
-) => { context: unknown };
+type GetPreInitialState = (scope: AnyActorScope, ...rest: unknown[]) => { context: unknown };
 
 const interceptedMachines = new WeakSet<AnyStateMachine>();
 
 /** Ordinary actors of the same machine are unaffected. */
-function interceptInitialContext<A extends AnyActor>(
-  machine: AnyStateMachine,
-  hooks: ActorHooks<A>,
-): void {
-  if (interceptedMachines.has(machine)) return;
+function interceptLiteralContext(machine: AnyStateMachine): void {
+  if (typeof machine.config.context !== 'object' || interceptedMachines.has(machine)) return;
   interceptedMachines.add(machine);
-  const copyContext = hooks.createContextCopier(machine);
   const original: GetPreInitialState = Reflect.get(machine, '_getPreInitialState');
-  const value: GetPreInitialState = (scope, event, queue) => {
-    const snapshot = original.call(machine, scope, event, queue);
-    if (INTERCEPTED in scope.self) snapshot.context = copyContext(snapshot.context, event.input);
+  const value: GetPreInitialState = (scope, ...rest) => {
+    const snapshot = original.call(machine, scope, ...rest);
+    const hooks = (scope.self as { [INTERCEPTED]?: ActorHooks<AnyActor> })[INTERCEPTED];
+    if (hooks) snapshot.context = hooks.copyLiteralContext(snapshot.context);
     return snapshot;
   };
   Reflect.defineProperty(machine, '_getPreInitialState', { value, configurable: true });

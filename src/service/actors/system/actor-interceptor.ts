@@ -1,10 +1,6 @@
-import type { AnyEventObject, AnyStateMachine, Observer } from 'xstate';
+import type { AnyEventObject, Observer } from 'xstate';
 import { deliverEvent } from '../../../node/xstate/actor-internals.ts';
-import type {
-  ActorHooks,
-  ContextCopier,
-  CustomAction,
-} from '../../../node/xstate/intercept-actors.ts';
+import type { ActorHooks, CustomAction } from '../../../node/xstate/intercept-actors.ts';
 import { getParentActor, isPromiseLogic, isStateMachine } from '../../../node/xstate/internals.ts';
 import { serializeOutgoingEvent } from '../messaging/delivery.ts';
 import type { SentEvent } from '../store/deliveries.ts';
@@ -12,7 +8,7 @@ import { indexConfigPaths } from './config-paths.ts';
 import { resolveDurableTarget } from './durable-target.ts';
 import type { AsyncContext } from './effects/async-context.ts';
 import type { EffectQueue } from './effects/effect-queue.ts';
-import { createContextCopier } from './initial-context.ts';
+import { copyLiteralContext } from './initial-context.ts';
 import type { ActionTask, PersistedSystem } from './persisted-actor.ts';
 import {
   type ActorSystemHost,
@@ -107,8 +103,8 @@ export class ActorInterceptor implements ActorHooks<SystemActor> {
     };
   }
 
-  createContextCopier(machine: AnyStateMachine): ContextCopier {
-    return createContextCopier(machine);
+  copyLiteralContext(context: unknown): unknown {
+    return copyLiteralContext(context);
   }
 
   execute({ exec, params, info: { context, event, self } }: CustomAction): void {

@@ -160,7 +160,7 @@ const listStateIds = ({ id, states = [] }: StateSpec): string[] => [
   ...states.flatMap(listStateIds),
 ];
 
-/** @param isOracle Whether to give each actor a new context, which plain XState doesn't do for constants. */
+/** @param isOracle Whether to give each actor a new context, which plain XState doesn't do for a literal. */
 function buildTree(
   root: StateSpec,
   maxCount: number,
@@ -264,7 +264,7 @@ function buildTree(
       if (system.get('@hub')) enqueue.sendTo(system.get('@hub'), { type: event.value });
     }),
   };
-  const createConstants = () => ({
+  const createFields = () => ({
     count: 0,
     spawnCount: 0,
     digest: 0,
@@ -273,12 +273,10 @@ function buildTree(
     items: [{ name: 'tea', note: undefined }, { note: undefined }],
     trail: { sources: [] },
   });
-  const constants = createConstants();
-  const getConstants = isOracle ? createConstants : () => constants;
   if (root.hasLiteralContext) {
-    config.context = isOracle ? createConstants : constants;
+    config.context = isOracle ? createFields : createFields();
     config.entry.unshift(assign(({ event }: Args) => event.input ?? {}));
-  } else config.context = ({ input }: { input: Identity }) => ({ ...input, ...getConstants() });
+  } else config.context = ({ input }: { input: Identity }) => ({ ...input, ...createFields() });
   config.output = ({ context }: Args) => context.count;
   return createMachine(config, { actors, actions: { custom: runCustomAction as never } });
 }

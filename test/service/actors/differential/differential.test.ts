@@ -39,8 +39,8 @@ test.each<[string, () => unknown]>([
     'shares the initial context between actors',
     () =>
       jest
-        .spyOn(ActorInterceptor.prototype, 'createContextCopier')
-        .mockReturnValue((context) => context),
+        .spyOn(ActorInterceptor.prototype, 'copyLiteralContext')
+        .mockImplementation((context) => context),
   ],
   [
     'loses timers on restore',

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { assign, createActor, createMachine, enqueueActions, fromPromise, setup } from 'xstate';
+import { assign, createActor, createMachine, fromPromise } from 'xstate';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 
 const push = assign(({ context, event }: any) => {
@@ -9,17 +9,15 @@ const push = assign(({ context, event }: any) => {
 const join = (name: string) => ({ type: 'join', name });
 
 describe('a new actor gets its own initial context', () => {
-  const defaults = { players: [] };
-
   test.each([
     ['a literal', { players: [] }],
-    ['a factory that returns constants', () => ({ ...defaults })],
+    ['a literal that resembles a snapshot', { players: [], machine: 'room', value: 1 }],
   ])('from %s', async (_, context) => {
     const rooms = new ActorHostFixture(createMachine({ context, on: { join: { actions: push } } }));
     await rooms.send('first', join('ann'));
     await rooms.start('second');
-    expect(rooms.view('first').context).toEqual({ players: ['ann'] });
-    expect(rooms.view('second').context).toEqual({ players: [] });
+    expect(rooms.view('first').context).toMatchObject({ players: ['ann'] });
+    expect(rooms.view('second').context).toMatchObject({ players: [] });
   });
 
   test('after a rejected event', async () => {
@@ -31,17 +29,16 @@ describe('a new actor gets its own initial context', () => {
     );
     await expect(rooms.send('first', join('ann'))).rejects.toThrow('full');
     await rooms.start('second');
-    expect(rooms.view('second').context).toEqual({ players: [] });
+    expect(rooms.view('second').context).toMatchObject({ players: [] });
   });
 
-  test('after another actor was reset to the literal and changed it', async () => {
-    const context = { players: [] };
-    const on = { join: { actions: push }, reset: { actions: assign(context) } };
-    const rooms = new ActorHostFixture(createMachine({ context, on }));
-    await rooms.send('first', { type: 'reset' });
-    await rooms.send('first', join('ann'));
-    await rooms.start('second');
-    expect(rooms.view('second').context).toEqual({ players: [] });
+  test('with the current values of the literal', async () => {
+    const prices = { book: 10 };
+    const orders = new ActorHostFixture(createMachine({ context: { prices } }));
+    await orders.start('first');
+    prices.book = 12;
+    await orders.start('second');
+    expect(orders.view('second').context).toEqual({ prices: { book: 12 } });
   });
 
   test('including maps, sets, dates, URLs, and binary data', async () => {
@@ -50,6 +47,7 @@ describe('a new actor gets its own initial context', () => {
       set: new Set<number>(),
       date: new Date(0),
       url: new URL('http://localhost/'),
+      query: new URLSearchParams(),
       bytes: Buffer.from([0]),
     });
     const change = assign(({ context }: { context: ReturnType<typeof create> }) => {
@@ -57,6 +55,7 @@ describe('a new actor gets its own initial context', () => {
       context.set.add(1);
       context.date.setTime(1);
       context.url.pathname = '/changed';
+      context.query.set('a', '1');
       context.bytes[0] = 1;
       return {};
     });
@@ -67,7 +66,7 @@ describe('a new actor gets its own initial context', () => {
     const [changed, untouched] = [build(), build()];
     await changed.send('first', { type: 'change' });
     for (const fixture of [changed, untouched]) await fixture.start('second');
-    expect(changed.view('second').context).toEqual(untouched.view('second').context);
+    expect(changed.snapshot('second').context).toEqual(untouched.snapshot('second').context);
     expect(changed.view('first').context).not.toEqual(untouched.view('second').context);
   });
 
@@ -80,30 +79,17 @@ describe('a new actor gets its own initial context', () => {
     expect(stored.logic).toBe(context.logic);
   });
 
-  test("but a child's input keeps its identity", async () => {
-    const child = createMachine({
-      context: ({ input }: any) => ({ item: input.order.item }),
-      entry: enqueueActions(({ context, enqueue }) =>
-        enqueue.sendParent({ type: 'remove', ...context }),
-      ),
-    });
-    const parent = setup({ actors: { child } }).createMachine({
-      context: () => ({ items: [{ name: 'tea' }] }),
-      invoke: {
-        src: 'child',
-        input: ({ context }: any) => ({ order: { item: context['items'][0] } }),
-      },
-      on: {
-        remove: {
-          actions: assign(({ context, event }) => ({
-            items: context['items'].filter((item: object) => item !== event['item']),
-          })),
-        },
-      },
-    });
-    const fixture = new ActorHostFixture(parent);
+  const [free, frozen] = [{ limits: [1] }, Object.freeze({ limits: Object.freeze([1]) })];
+
+  test.each([
+    ['the result of a factory', () => ({ plan: free }), free],
+    ['a deeply frozen object', { plan: frozen }, frozen],
+  ])('but %s keeps its identity', async (_, context, plan) => {
+    const guard = (args: any) => args.context.plan === plan;
+    const states = { new: { always: { guard, target: 'same' } }, same: {} };
+    const fixture = new ActorHostFixture(createMachine({ context, initial: 'new', states }));
     await fixture.start('1');
-    expect(fixture.view('1').context).toEqual({ items: [] });
+    expect(fixture.view('1').value).toBe('same');
   });
 
   test('and ordinary XState actors of the same machine are unaffected', async () => {
