@@ -52,7 +52,7 @@ const limits: Row[] = [
   ['Idempotency key and actor ID', 'MAX_GROWTH_WHEN_FULL'],
   ['only a wildcard', 'MAX_EVENT_TYPE_LENGTH'],
   ['Watched actors', 'MAX_WATCHED', 'WATCHED_MS'],
-  ['Definitions of a sharded', 'MAX_DEFINITIONS'],
+  ['of a sharded machine', 'MAX_DEFINITIONS'],
   ['waits for a definition', 'ROLLBACK_AFTER_MS'],
   ['Digits of a', 'MAX_BIGINT_DIGITS'],
   ['New data written', 'MAX_CHANGE_LENGTH'],
