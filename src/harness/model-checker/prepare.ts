@@ -58,7 +58,7 @@ export function prepareSearch(
 ) {
   if (program.startSidecar) {
     throw new UsageError(
-      "The model checker doesn't support durable actors. Test them with `maelstate test -w actors --simulate` instead.",
+      "The model checker doesn't support durable actors. Test them with `maelstate test -w actors --simulate --bin FILE` instead.",
     );
   }
   const { countsTime, mergesMore } = mode;

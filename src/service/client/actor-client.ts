@@ -130,7 +130,7 @@ export interface ActorClient<M extends AnyStateMachine = AnyStateMachine> {
   }): AsyncGenerator<ListedActor<M>, void>;
   /**
    * Waits until an actor matches a state, like XState's `matches()`. Rejects if the actor finishes
-   * in another state or is deleted.
+   * in another state, fails, or is deleted.
    */
   waitFor(
     id: string,
@@ -138,8 +138,8 @@ export interface ActorClient<M extends AnyStateMachine = AnyStateMachine> {
     options?: { signal?: AbortSignal },
   ): Promise<ActorChange<M>>;
   /**
-   * Yields an actor's current state and then each change, until the actor finishes or the client is
-   * closed. If the actor doesn't exist, waits for it to be created.
+   * Yields an actor's current state and then each change, until the actor finishes, fails, or is
+   * deleted, or the client is closed. If the actor doesn't exist, waits for it to be created.
    */
   watch(
     id: string,
@@ -279,7 +279,8 @@ export function createActorClient(
       }
       closed.throwIfAborted();
       const wanted = JSON.stringify(state);
-      const outcome = last ? `finished in state ${JSON.stringify(last.value)}` : 'was deleted';
+      const verb = last?.status === 'error' ? 'failed' : 'finished';
+      const outcome = last ? `${verb} in state ${JSON.stringify(last.value)}` : 'was deleted';
       const text = `Actor "${id}" ${outcome} before it reached state ${wanted}`;
       throw new RpcError('precondition-failed', text);
     },
