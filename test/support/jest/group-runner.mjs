@@ -8,12 +8,8 @@ const sharedSandbox = {
 
 /** The test files that replace a module, a global, or a method of `process`. Slow tests also run alone. */
 const ISOLATED_FILES = new Set([
-  'test/node/storage/failing-disk.test.ts',
-  'test/service/actors/differential/back-ends.test.ts',
   'test/service/actors/host/effect-runner.test.ts',
-  'test/service/actors/migration/property.test.ts',
   'test/service/actors/system/heap-scan.test.ts',
-  'test/service/http/authorize.test.ts',
 ]);
 
 /** The directories whose subdirectories are separate groups. */
