@@ -13,10 +13,7 @@ export interface PostgresPool {
 
 /** A connection that is checked out of a `PostgresPool`. */
 export interface PostgresConnection {
-  query(
-    query: string | { text: string; types?: object },
-    values?: unknown[],
-  ): Promise<{ rows: unknown[] }>;
+  query(text: string, values?: unknown[]): Promise<{ rows: unknown[] }>;
   release(destroy?: boolean): void;
   on(event: 'error', listener: () => void): unknown;
   off(event: 'error', listener: () => void): unknown;
