@@ -85,10 +85,10 @@ test('a field named __proto__ does not supply the fields of a replicated service
 });
 
 test('a one-parameter callback can be wrapped and called with only an ID', () => {
-  const isAnn: Authorize = (id) => id === 'ann';
+  const isAnn: Authorize = (user) => user === 'ann';
   const wrapped: Authorize = (...args) => isAnn(...args);
   expect(['ann', 'bob'].filter(wrapped)).toEqual(['ann']);
-  expect(wrapped.call(null, 'ann')).toBe(true);
+  expect(wrapped('ann')).toBe(true);
 });
 
 test('a field for tests needs both service-wide access and access to the ID', async () => {
