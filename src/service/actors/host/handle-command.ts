@@ -6,6 +6,7 @@ import {
   type ActorStepRunner,
   type RejectionCommand,
 } from './receive.ts';
+import { RejectedWriteError } from './actor-writer.ts';
 import type { HostEnvironment } from './host-environment.ts';
 import { logRateLimited } from './rate-limited-log.ts';
 import type { ActorCommand } from '../actor-requests.ts';
@@ -87,7 +88,7 @@ export async function handleActorCommand(
       return true;
     });
     const { status } = await stopping.catch((error) => {
-      if (isRpcError(error)) throw error;
+      if (isRpcError(error) || error instanceof RejectedWriteError) throw error;
       return { status: 'error' };
     });
     // The actor failed while stopping, so delete it.
