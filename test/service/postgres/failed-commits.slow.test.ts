@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { RpcError } from 'maelstate';
 import pg from 'pg';
 import { assign, createMachine, fromPromise } from 'xstate';
 import { account, eventually } from '../../support/postgres/account.ts';
@@ -37,6 +38,34 @@ describeOnPostgres('when PostgreSQL rejects a commit', () => {
   const { start, query, holdOpen, onCleanup } = postgres;
   const expectReady = (service: any, status: number) =>
     eventually(async () => expect((await call(service, 'GET', '/ready')).status).toBe(status));
+
+  test('a constraint that rejects a stopped actor keeps the actor running', async () => {
+    const accounts = await start(account);
+    await query(`ALTER TABLE @.actors ADD CHECK (status = 'active' OR context->>'balance' = '0')`);
+    await accounts.send('a', { type: 'deposit' });
+    expect((await call(accounts, 'DELETE', '/account/a')).status).toBe(409);
+    expect(await accounts.get('a')).toMatchObject({ status: 'active', context: { balance: 1 } });
+  });
+
+  test.each([1001, 'timeout', 'temporarily-unavailable'] as const)(
+    'a retry gets the original result although the machine would now throw error %s',
+    async (code) => {
+      const withdraw = assign(({ context }: any) => {
+        if (context.balance === 0) throw new RpcError(code, 'Insufficient funds');
+        return { balance: 0 };
+      });
+      const config = {
+        id: 'purse',
+        context: { balance: 1 },
+        on: { withdraw: { actions: withdraw } },
+      };
+      const purses = await start(createMachine(config as never));
+      for (const _ of ['first', 'retry'])
+        expect(await purses.send('a', { type: 'withdraw' }, { key: 'k' })).toMatchObject({
+          taken: true,
+        });
+    },
+  );
 
   test.each([
     [

@@ -5,6 +5,7 @@ import type { ActorCommand } from '../actor-requests.ts';
 import type { ActorUpdate, HostEnvironment } from './host-environment.ts';
 import type { HostedActorsState, PersistedChange, DeliveryUpdates } from '../stored-state.ts';
 import { maskText } from '../history/mask-text.ts';
+import { unwrapMachineError } from './machine-error.ts';
 import { logRateLimited } from './rate-limited-log.ts';
 import { decodePayload } from '../serialization.ts';
 import { checkCreateByEvent, validateActorRequest } from '../errors.ts';
@@ -107,9 +108,9 @@ export async function receiveDelivery(
     return previous;
   }
   const reject = async (reason: string): Promise<DeliveryResponse> => {
-    const refusal = reason.slice(0, MAX_REASON_LENGTH);
-    await writer.recordDeliveries({ arrivals: [{ ...arrival, refusal }] });
-    return { refused: refusal };
+    const text = reason.slice(0, MAX_REASON_LENGTH);
+    await writer.recordDeliveries({ arrivals: [{ ...arrival, refusal: text }] });
+    return { refused: text };
   };
   if (definition && definitions && isLater(definition, definitions.own)) {
     if (await definitions.isRolledBack(definition)) return reject(ROLLED_BACK);
@@ -181,7 +182,7 @@ export async function receiveDelivery(
     if (error instanceof MigrationBlockedError) return { waits: `${name}/${id}: ${error.message}` };
     if (isRpcError(error)) throw error;
     return reject(
-      `Actor ${name}/${id} threw while processing the event, so the event was rejected: ${maskText(getErrorMessage(error), getRedactedNames(module))}`,
+      `Actor ${name}/${id} threw while processing the event, so the event was rejected: ${maskText(getErrorMessage(unwrapMachineError(error)), getRedactedNames(module))}`,
     );
   }
 }

@@ -2,6 +2,7 @@ import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
 import { isRpcError } from '../../../node/api/rpc-error.ts';
 import type { ActorCommand } from '../actor-requests.ts';
 import { assertWithinStateLimit, createNotOwnerError } from '../errors.ts';
+import { MachineError } from './machine-error.ts';
 import { DeliverySequencer } from '../messaging/delivery.ts';
 import type { RejectionCommand } from './receive.ts';
 import { createLineage } from '../migration/lineage.ts';
@@ -149,7 +150,7 @@ export class SystemCache {
     const isNewFailure = before?.status !== 'error' || command?.type === 'retry';
     const hasFailed = snapshot.status === 'error' && isNewFailure;
     // Nothing was written, so the command has no effect.
-    if (hasFailed && command) throw snapshot.error;
+    if (hasFailed && command) throw new MachineError(snapshot.error);
     let actor = before;
     if (system.hasChanged) {
       const change = buildPersistedChange(id, system, before, this.#environment);

@@ -75,7 +75,7 @@ interface DispatcherEnvironment {
    * Commits the outcome of a delivery: acknowledged or rejected. Returns `false` if the sender
    * can't process the rejection yet. Rejects if the commit fails.
    */
-  settle(id: string, delivery: Delivery, refusal: string | undefined): Promise<boolean>;
+  settle(id: string, delivery: Delivery, rejection: string | undefined): Promise<boolean>;
   log: Log;
 }
 
@@ -175,11 +175,11 @@ export class OutboxDispatcher {
   }
 
   /** Commits the outcome of a delivery. A commit can fail while this node stays the owner, so it is retried. */
-  async #settle(id: string, delivery: Delivery, refusal: string | undefined): Promise<void> {
+  async #settle(id: string, delivery: Delivery, rejection: string | undefined): Promise<void> {
     const { settle, log } = this.#environment;
     for (let pauseMs = RETRY_MS; this.#isPending(delivery);) {
       try {
-        if (await settle(id, delivery, refusal)) return this.#remove(delivery.key);
+        if (await settle(id, delivery, rejection)) return this.#remove(delivery.key);
         await sleep(BACKOFF_CAP_MS);
       } catch (error) {
         // The back end reports its own outages.
