@@ -31,6 +31,20 @@ describeOnPostgres('the connections to PostgreSQL', () => {
     expect(postgres.logs.filter((line) => line.includes('retrying'))).toEqual([]);
   });
 
+  test('can come from a wrapper whose query method accepts only a string', async () => {
+    const pool = new pg.Pool({ connectionString: postgres.server.getUrl() });
+    onCleanup(() => pool.end());
+    const connect = async () => {
+      const client = await pool.connect();
+      const [release, on, off] = [client.release, client.on.bind(client), client.off.bind(client)];
+      return { query: (text: string) => client.query(text.trim()), release, on, off };
+    };
+    const [on, off] = [pool.on.bind(pool), pool.off.bind(pool)];
+    const wrapper = { connect, on, off, end: () => pool.end(), totalCount: 0 };
+    const service = await start(account, { postgres: wrapper });
+    expect(await service.send('a', deposit)).toMatchObject({ context: { balance: 1 } });
+  });
+
   test('stay within their limit while the synchronous standby is away', async () => {
     const service = await start(account, { shards: 16 });
     await service.send('a', deposit);

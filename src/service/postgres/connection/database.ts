@@ -197,8 +197,10 @@ async function send<Row>(
   mayWrite = true,
 ) {
   try {
+    // An application's wrapper around `pg` only has to accept a string.
+    const query = 'getTypeParser' in connection ? { text, types } : text;
     const results = await withTimeout(
-      connection.query({ text, types }),
+      connection.query(query as string),
       timeoutMs + NETWORK_MARGIN_MS,
     );
     return [results].flat().at(-1)?.rows as Row[];
