@@ -50,6 +50,7 @@ export class SharedScans {
   /** Registers an owner until `signal` is aborted. Scans wait until the returned function is called. */
   join(signal: AbortSignal): () => void {
     let onStarted = () => {};
+    if (signal.aborted) return onStarted;
     const started = new Promise<void>((resolve) => (onStarted = resolve));
     this.#starting.add(started);
     void started.then(() => this.#starting.delete(started));
