@@ -1,8 +1,4 @@
-import { hash } from 'node:crypto';
-import type { AnyStateMachine } from 'xstate';
-import { getBehaviorDigest } from '../history/behavior-digest.ts';
 import { hasLowerNumber } from '../migration/lineage.ts';
-import { collectSourceCode, getMachineOutline } from '../migration/machine-outline.ts';
 import type { Definition } from '../store/deliveries.ts';
 
 /*
@@ -23,20 +19,4 @@ export interface Definitions {
 export function isLater(a: Definition, b: Definition): boolean {
   if (hasLowerNumber(a.version, b.version)) return false;
   return hasLowerNumber(b.version, a.version) || a.deployedAt > b.deployedAt;
-}
-
-/**
- * Returns a digest of the code that can determine the events that actors exchange. It omits `migrate`
- * and `renamed`, so that adding them for a rollback does not make an old definition look new.
- *
- * @param machines the root machine and all child machines
- */
-export function getDefinitionDigest(machines: Iterable<AnyStateMachine>): string {
-  const parts = Array.from(machines, (machine) => [
-    machine.version,
-    getMachineOutline(machine),
-    getBehaviorDigest(machine),
-    collectSourceCode(machine.implementations.actors),
-  ]);
-  return hash('sha256', JSON.stringify(parts), 'base64url');
 }
