@@ -77,7 +77,7 @@ export function describeUnsettled(
   const waiting = nodes.filter(({ view }) => view.waits);
   if (waiting.length > 0)
     return `${formatNodeIds(waiting)} ${waiting.length === 1 ? 'waits' : 'wait'}`;
-  const isSettled = settled?.(toViewsWithIds(nodes)) ?? true;
+  const isSettled = !settled || settled(toViewsWithIds(nodes));
   return isSettled ? undefined : 'the cluster remains unsettled';
 }
 

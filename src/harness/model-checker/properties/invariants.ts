@@ -104,7 +104,7 @@ export class Invariants {
     );
     const result = {
       problem: view && checkInvariant(view, running),
-      isSettled: !running.some(({ waits }) => waits) && (view?.settled?.(running) ?? true),
+      isSettled: !running.some(({ waits }) => waits) && (!view?.settled || !!view.settled(running)),
     };
     this.#viewResults.push(result);
     return result;
