@@ -45,6 +45,9 @@ type OperationStatus = null | {
 /** The inconclusive findings that only mean that a short history has nothing more to check. */
 const NOTHING_TO_CHECK = new Set(['nothing added', 'empty-transaction-graph']);
 
+/** The errors with which a correct node rejects a conditional write, such as `cas`. */
+const UNMET_CONDITIONS = new Set<unknown>(['precondition-failed', 'key-does-not-exist']);
+
 /**
  * Models the clients and interns their histories. ID 0 is the empty history. Clients perform each
  * operation once, in any order and on any node.
@@ -68,6 +71,8 @@ export class ClientHistories implements ClientModel {
   readonly #violations: (Violation | null)[] = [];
   /** The indices of the operations that succeeded in a history that the checker accepted. */
   readonly #succeeded = new Set<number>();
+  /** The indices of the operations that failed with one of `UNMET_CONDITIONS` in some history. */
+  readonly #conditional = new Set<number>();
   /** The checker's reason for not deciding a history in which an operation succeeded. */
   #inconclusive: string | undefined;
 
@@ -211,7 +216,16 @@ export class ClientHistories implements ClientModel {
     // Without final reads, unfinished histories are checked too, and may be inconclusive.
     if (this.#inconclusive && (isEmpty || hasFinalReads))
       return `the workload's checker was inconclusive: ${this.#inconclusive}`;
-    return isEmpty ? 'no client operation succeeded in any execution' : undefined;
+    if (isEmpty) return 'no client operation succeeded in any execution';
+    const writes = [...this.operations.keys()].filter((index) => this.#isWrite(index));
+    const isReadOnly =
+      !writes.some((index) => this.#succeeded.has(index)) &&
+      writes.some((index) => !this.#conditional.has(index));
+    return isReadOnly ? 'no write succeeded in any execution' : undefined;
+  }
+
+  #isWrite(operation: number): boolean {
+    return !this.#workload.reading?.has(this.operations[operation]!.f);
   }
 
   #check(statuses: readonly OperationStatus[]): Violation | undefined {
@@ -223,9 +237,10 @@ export class ClientHistories implements ClientModel {
     const succeeded = statuses
       .slice(0, this.#firstFinalIndex)
       .flatMap((status, index) => (status?.end?.type === 'ok' ? index : []));
-    const hasWrite = succeeded.some(
-      (index) => !this.#workload.reading?.has(this.operations[index]!.f),
-    );
+    for (const [index, status] of statuses.entries()) {
+      if (UNMET_CONDITIONS.has([status?.end?.error].flat()[0])) this.#conditional.add(index);
+    }
+    const hasWrite = succeeded.some((index) => this.#isWrite(index));
     const problem = findings.find(({ type }) => !NOTHING_TO_CHECK.has(type))?.problem;
     if (problem === undefined || (!hasWrite && this.#workload.hasFinalOperations))
       for (const index of succeeded) this.#succeeded.add(index);
