@@ -36,7 +36,7 @@ interface ClientsOptions {
 export class StepperClients {
   readonly history: HistoryEvent[] = [];
   readonly #options: ClientsOptions;
-  /** The malformed replies and the failed setup requests. */
+  /** The malformed replies, failed setup requests, and messages to unknown destinations. */
   readonly violations: Finding[] = [];
   readonly #connections = new Map<EndpointId, ClientConnection>();
   /** The setup of each node's current start. */

@@ -6,6 +6,7 @@ import { Random } from '../cluster/time/random.ts';
 import { buildTopology, type Topology, topologyNames } from '../cluster/network/topologies.ts';
 import type { MaelstromService } from '../cluster/services/service.ts';
 import { maelstromServices } from '../cluster/services/services.ts';
+import { findDestViolation } from '../cluster/network/message-validator.ts';
 import { createInitRequest } from '../cluster/node-setup.ts';
 import { getReplyTimeoutMs } from '../runner/worker.ts';
 import type { Finding } from '../checkers/finding.ts';
@@ -352,6 +353,9 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   #send(message: Message): void {
+    const violation = findDestViolation(message, this.nodeIds);
+    if (violation && !this.clients.violations.some(({ name }) => name === violation.name))
+      this.clients.violations.push(violation);
     if (this.clients.receive(message)) return;
     const sent = { id: ++this.#lastMessageId, ...message, label: formatMessageLabel(message.body) };
     this.#pendingCallbacks.push(() => this.#updateLabel(sent)); // Wait until the sender has finished its transition.

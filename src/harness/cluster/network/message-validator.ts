@@ -5,7 +5,13 @@ import { quote } from '../../../node/wire/quote.ts';
 import { AnyInteger } from '../../history/any-integer.ts';
 import { describeSchemaViolation } from '../../history/schema-error.ts';
 import type { Finding } from '../../checkers/finding.ts';
-import { createNodeViolation, type PrintedLine, quoteStdoutLine } from './protocol-warnings.ts';
+import { isService } from '../services/services.ts';
+import {
+  createNodeViolation,
+  type PrintedLine,
+  quoteStdoutLine,
+  withShortName,
+} from './protocol-warnings.ts';
 
 const envelopeValidator = Schema.Compile(
   Type.Object(
@@ -44,12 +50,23 @@ export function createNodeMessageValidator(isEndpoint: (id: EndpointId) => boole
         'Set src to the node_id from the init message.',
       );
     }
-    if (!isEndpoint(dest)) {
-      return reject(
-        `sent a message to unknown dest ${quote(dest)}`,
-        'Set dest to one of the node_ids from the init message, a service such as seq-kv, or the src of the request that you are replying to.',
-      );
-    }
+    if (!isEndpoint(dest)) return createDestViolation(node, dest, line);
     return body ? message : { src, dest, body: {} as Message['body'] };
   };
+}
+
+/** Returns the violation if a message isn't addressed to a node, a service, or a client ID. */
+export function findDestViolation({ src, dest }: Message, nodeIds: readonly EndpointId[]) {
+  const isKnown = nodeIds.includes(dest) || isService(dest) || /^c\d+$/.test(dest);
+  return isKnown ? undefined : withShortName(createDestViolation(src, dest));
+}
+
+function createDestViolation(node: EndpointId, dest: EndpointId, line?: PrintedLine): Finding {
+  return createNodeViolation(
+    'not heard',
+    node,
+    `sent a message to unknown dest ${quote(dest)}`,
+    quoteStdoutLine(line),
+    'Set dest to one of the node_ids from the init message, a service such as seq-kv, or the src of the request that you are replying to.',
+  );
 }

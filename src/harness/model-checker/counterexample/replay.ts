@@ -171,6 +171,7 @@ export interface ReplayedViolation extends Violation {
 const KINDS_BY_FINDING_TYPE: Record<string, Violation['kind']> = {
   'broken rule': 'node',
   'wrong reply': 'node',
+  'not heard': 'node',
   stopped: 'node',
   deadlock: 'deadlock',
   'endless wait': 'wait',

@@ -12,6 +12,7 @@ import { serializeState, WithSharing } from '../../cluster/simulated-node/serial
 import { consumeNodeMicrotaskFlag } from '../../cluster/sandbox/async-sandbox.ts';
 import { getCurrentSandbox, runInSandbox } from '../../cluster/sandbox/sandbox.ts';
 import { createNodeStoppedFinding } from '../../cluster/simulated-node/invariant-monitor.ts';
+import { findDestViolation } from '../../cluster/network/message-validator.ts';
 import { getReplyValidator } from '../../cluster/network/reply-validator.ts';
 import { NodeSetup, SETUP_CLIENT } from '../../cluster/node-setup.ts';
 import type { Workload } from '../../workloads/workload.ts';
@@ -79,7 +80,7 @@ export class ModelNode {
   readonly usage = new Set<NodeUsage>();
   /** Whether the node was killed permanently. */
   isGone = false;
-  /** Describes why the node stopped unexpectedly or failed its setup, if it did. */
+  /** Describes an unexpected stop, a failed setup, or a message to an unknown destination. */
   failure: string | undefined;
   /** For each timer, its index before the last event, or -1 if that event set it. */
   timerOrigins: readonly number[] = [];
@@ -241,9 +242,9 @@ export class ModelNode {
 
   #send(message: Message): void {
     if (message.dest === SETUP_CLIENT) return this.#setup?.receive(message.body);
-    // No step can deliver a message to a node that doesn't exist.
-    const nodeIds = this.#requests[0]!['node_ids'] as EndpointId[];
-    if (/^n\d+$/.test(message.dest) && !nodeIds.includes(message.dest)) return;
+    const violation = findDestViolation(message, this.#requests[0]!['node_ids'] as EndpointId[]);
+    this.failure ??= violation?.name;
+    if (violation) return;
     const { msg_id: _msgId, in_reply_to: inReplyTo, ...payload } = message.body;
     this.findIds(JSON.stringify(payload));
     // Replies get no reply, so their own ID would only add states.

@@ -63,6 +63,8 @@ export interface LocalNodeState {
    * `symmetry`.
    */
   fingerprints: PermutedFingerprints | undefined;
-  /** Describes an unexpected stop, a failed setup, or a violated transition invariant. */
+  /** Describes the node's own failure (see `ModelNode.failure`) or a violated transition invariant. */
   failure: string | undefined;
+  /** Whether `failure` is the node's own. */
+  hasFailed: boolean;
 }

@@ -348,6 +348,7 @@ export class TransitionFunction {
       outline,
       fingerprints: this.symmetry?.computeFingerprints(stateParts, now),
       failure,
+      hasFailed: modelNode.failure !== undefined,
     };
     return number;
   }

@@ -18,7 +18,7 @@ export type Model = ClusterModel & { clients: ClientHistories };
  */
 export class ModelStepper extends BaseStepper<number> {
   readonly nodeIds: readonly EndpointId[];
-  /** Describes why the first node stopped on its own, if one did. */
+  /** Describes the first failure of a node, if any. See `ModelNode.failure`. */
   failure: string | undefined;
   readonly #model: Model;
   readonly #cluster: Int32Array;
@@ -58,9 +58,9 @@ export class ModelStepper extends BaseStepper<number> {
     const transition = behavior.getTransition(event, cluster[node] as number);
     const history = this.nodeIds.length + 1;
     cluster[node] = transition.next;
-    const { isRunning, failure } = behavior.states[transition.next]!;
-    // As in a replay, invariants apply only within the bounds, but a stop ends the run.
-    if (!isRunning) this.failure ??= failure;
+    const { hasFailed, failure } = behavior.states[transition.next]!;
+    // As in a replay, invariants apply only within the bounds, but a failure ends the run.
+    if (hasFailed) this.failure ??= failure;
     if (this.#dueTimes) this.#dueTimes[node] = this.#getDueTimes(node, transition);
     cluster[history] = clients.getNextHistory(cluster[history] as number, event, transition);
     this.waiting = behavior.expireReusedIds(this.waiting, transition.sent);
