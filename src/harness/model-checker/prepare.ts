@@ -105,6 +105,7 @@ export function prepareSearch(
     behavior: transitions,
     networks,
     clients: histories,
+    hasSetupRequest: workload.setUp !== undefined,
   };
   const requests = [...histories.operations.keys()]
     .flatMap((operation) => histories.getRequestEvents(0, operation, 0))

@@ -99,7 +99,9 @@ function describeAction({ effects, nodes }: Frame, step: ScenarioStep): string {
     case 'kill':
       return `${step.node} is killed${step.isForever ? ' permanently' : ''}`;
     case 'restart':
-      return `${step.node} restarts${step.isEmpty ? ' with an empty disk' : ''}`;
+      return `${step.node} restarts${step.isEmpty ? ' with an empty disk' : ''}${step.isInitOnly ? ' and receives only “init”' : ''}`;
+    case 'setup':
+      return `${step.node} receives the workload's setup request`;
   }
 }
 

@@ -8,7 +8,8 @@ import type { Turns } from './turns.ts';
  * stops just before the next timer is due, and one with `isPause` fires no timers.
  */
 export type NodeStep =
-  | { verb: 'restart'; isEmpty?: boolean }
+  | { verb: 'restart'; isEmpty?: boolean; isInitOnly?: boolean }
+  | { verb: 'setup' }
   | { verb: 'kill'; isForever?: boolean }
   | { verb: 'fire'; place?: number | undefined }
   | { verb: 'pass'; ms?: number; isPause?: boolean };
@@ -52,6 +53,8 @@ export abstract class BaseStepper<M> {
   protected abstract isRunning(id: EndpointId): boolean;
   /** Returns whether a node was killed permanently. */
   protected abstract isGone(id: EndpointId): boolean;
+  /** Returns whether a node's setup request is held back until a `setup` step. */
+  protected abstract isSetupHeld(id: EndpointId): boolean;
   protected abstract getEndpoints(message: M): { src: EndpointId; dest: EndpointId };
   protected abstract ask(id: EndpointId, question: string): void;
   protected abstract applyNodeStep(id: EndpointId, step: NodeStep): void;
@@ -97,12 +100,14 @@ export abstract class BaseStepper<M> {
   }
 
   /**
-   * Generates the steps that heal partitions, restart killed nodes, and deliver all messages. Apply
+   * Generates the steps that heal partitions, restart and set up nodes, and deliver all messages. Apply
    * each step before requesting the next.
    */
   *generateRecoverySteps(): Generator<string> {
     if (this.cut.size > 0) yield 'heal';
     for (const node of this.#stoppedNodes) yield formatStep({ verb: 'restart', node });
+    for (const node of this.nodeIds)
+      if (this.isSetupHeld(node)) yield formatStep({ verb: 'setup', node });
     if (this.waiting.length > 0) yield 'deliver';
   }
 
@@ -160,6 +165,13 @@ export abstract class BaseStepper<M> {
         if (step.node === undefined) this.cut.clear();
         else for (const link of this.#getAffectedLinks(step)) this.cut.delete(link);
         return undefined;
+      case 'setup':
+        if (!this.isSetupHeld(this.#requireRunningNode(step))) {
+          throw new MissingTargetError(
+            `No setup request is held back for ${step.node}. It must follow: restart ${step.node} init-only`,
+          );
+        }
+        return this.applyNodeStep(step.node, { verb: 'setup' });
       case 'fire':
       case 'kill': {
         const { node: _, ...event } = step;

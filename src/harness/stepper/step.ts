@@ -31,6 +31,7 @@ export type MessageVerb = 'deliver' | 'drop' | 'double';
  *   or `heal`.
  * - `kill n0`: kills a node. `kill n0 forever` prevents it from restarting.
  * - `restart n0`: restarts a node with its disk intact. `restart n0 empty` erases the disk first.
+ *   `restart n0 init-only` holds back the workload's setup request until `setup n0`.
  */
 export type ScenarioStep =
   | { verb: 'start'; count: number; topology?: string | undefined }
@@ -40,16 +41,17 @@ export type ScenarioStep =
   | { verb: 'pass'; node?: EndpointId | undefined; ms: number }
   | { verb: 'cut' | 'heal'; node?: EndpointId | undefined; other?: EndpointId | undefined }
   | { verb: 'kill'; node: EndpointId; isForever?: boolean }
-  | { verb: 'restart'; node: EndpointId; isEmpty?: boolean };
+  | { verb: 'restart'; node: EndpointId; isEmpty?: boolean; isInitOnly?: boolean }
+  | { verb: 'setup'; node: EndpointId };
 
 /** The arguments of all step types, each optional. */
 type StepArguments = Partial<
   Record<'count' | 'place' | 'ms', number> &
     Record<'topology' | 'node' | 'other' | 'question', string> &
-    Record<'isRound' | 'isEmpty' | 'isForever', boolean> & { link: LinkSelector }
+    Record<'isRound' | 'isEmpty' | 'isInitOnly' | 'isForever', boolean> & { link: LinkSelector }
 >;
 
-const VERB_LIST = 'start, ask, deliver, drop, double, fire, pass, cut, heal, kill, restart';
+const VERB_LIST = 'start, ask, deliver, drop, double, fire, pass, cut, heal, kill, restart, setup';
 
 /**
  * Parses one line of a scenario.
@@ -82,7 +84,14 @@ export function parseStep(line: string): ScenarioStep {
     case 'kill':
       return { verb, node, ...(other === 'forever' && { isForever: true }) };
     case 'restart':
-      return { verb, node, isEmpty: other === 'empty' };
+      return {
+        verb,
+        node,
+        isEmpty: other === 'empty',
+        ...(words.includes('init-only') && { isInitOnly: true }),
+      };
+    case 'setup':
+      return { verb, node };
     default:
       throw new UsageError(`Unknown step "${line}". A step must start with one of: ${VERB_LIST}.`);
   }
@@ -101,6 +110,7 @@ export function formatStep({ verb, ...parts }: ScenarioStep): string {
     ms,
     question,
     isEmpty,
+    isInitOnly,
     isForever,
   }: StepArguments = parts;
   const { src, dest, place: placeOnLink }: Partial<LinkSelector> = link ?? {};
@@ -116,7 +126,14 @@ export function formatStep({ verb, ...parts }: ScenarioStep): string {
     place,
     ms,
   ];
-  return [verb, ...words, question, isEmpty && 'empty', isForever && 'forever']
+  return [
+    verb,
+    ...words,
+    question,
+    isEmpty && 'empty',
+    isInitOnly && 'init-only',
+    isForever && 'forever',
+  ]
     .filter(Boolean)
     .join(' ');
 }

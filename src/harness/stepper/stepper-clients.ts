@@ -45,8 +45,8 @@ export class StepperClients {
   readonly #clientsByNode = new Map<EndpointId, NodeClient>();
   /** Pending workload requests, excluding those whose target node has since been killed. */
   #pendingRequests: readonly { node: EndpointId }[] = [];
-  /** Whether the request that follows `init` is held back. See `resumeSetups`. */
-  #areSetupsPaused = true;
+  /** The nodes for which the request that follows `init` is held back. */
+  readonly #heldSetups = new Set<EndpointId>();
   /** The target node of each process in the history. */
   readonly #nodes: EndpointId[] = [];
 
@@ -77,18 +77,28 @@ export class StepperClients {
   stopWaitingFor(id: EndpointId): void {
     this.#pendingRequests = this.#pendingRequests.filter(({ node }) => node !== id);
     this.#setups.delete(id);
+    this.#heldSetups.delete(id);
   }
 
-  /** Sends setup requests to a node that has just started. They aren't recorded in the history. */
-  setUp(node: EndpointId, requests: readonly Body[]): void {
+  /**
+   * Sends setup requests to a node that has just started. They aren't recorded in the history.
+   *
+   * @param isInitOnly Whether to hold back the request that follows `init` until `resumeSetup`.
+   */
+  setUp(node: EndpointId, requests: readonly Body[], isInitOnly: boolean): void {
+    if (isInitOnly) this.#heldSetups.add(node);
+    else this.#heldSetups.delete(node);
     this.#setups.set(node, new NodeSetup(node, requests, this.#checkReply));
     this.#continueSetup(node);
   }
 
-  /** Lets the setups continue. Until then, nodes get only `init`, as at the start of a test. */
-  resumeSetups(): void {
-    this.#areSetupsPaused = false;
-    for (const node of this.#setups.keys()) this.#continueSetup(node);
+  isSetupHeld(node: EndpointId): boolean {
+    return this.#heldSetups.has(node);
+  }
+
+  resumeSetup(node: EndpointId): void {
+    this.#heldSetups.delete(node);
+    this.#continueSetup(node);
   }
 
   /**
@@ -114,7 +124,7 @@ export class StepperClients {
     if (setup?.pendingType) {
       setup.receive(body);
       if (setup.violation) this.violations.push(setup.violation);
-      if (!this.#areSetupsPaused) this.#continueSetup(src);
+      if (!this.isSetupHeld(src)) this.#continueSetup(src);
     } else this.#connections.get(dest)?.receive(src, body);
     return true;
   }

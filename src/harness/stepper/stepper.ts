@@ -201,7 +201,8 @@ export class Stepper extends BaseStepper<StepperMessage> {
     const isStuck =
       this.waiting.length === 0 &&
       this.nodes.every(
-        ({ id, isRunning, timers }) => this.gone.has(id) || (isRunning && timers.length === 0),
+        ({ id, isRunning, timers }) =>
+          this.gone.has(id) || (isRunning && timers.length === 0 && !this.isSetupHeld(id)),
       );
     const { protocol, view } = this.subject;
     return protocol && isStuck
@@ -241,6 +242,10 @@ export class Stepper extends BaseStepper<StepperMessage> {
     return this.gone.has(id);
   }
 
+  protected isSetupHeld(id: EndpointId): boolean {
+    return this.clients.isSetupHeld(id) && this.isRunning(id);
+  }
+
   protected getEndpoints(message: StepperMessage): StepperMessage {
     return message;
   }
@@ -256,12 +261,13 @@ export class Stepper extends BaseStepper<StepperMessage> {
       this.clients.stopWaitingFor(id);
       if (step.isForever) this.gone.add(id);
     } else if (step.verb === 'fire') this.#fire(node, step.place);
+    else if (step.verb === 'setup') this.clients.resumeSetup(id);
     else if (step.verb === 'pass')
       this.#turns?.push(() => this.#pass(node, step.ms ?? node.nextTimerMs));
     else {
       if (step.isEmpty) node.disk?.erase();
       node.advanceTime(RESTART_MS);
-      this.#launch(node);
+      this.#launch(node, step.isInitOnly);
     }
   }
 
@@ -335,10 +341,12 @@ export class Stepper extends BaseStepper<StepperMessage> {
         }),
       );
     }
-    for (const node of this.nodes) yield* this.#runTurns(() => this.#launch(node));
+    for (const node of this.nodes) yield* this.#runTurns(() => this.#launch(node, true));
     this.#hasStarted = true;
     this.#checkInvariants();
-    yield* this.#runTurns(() => this.clients.resumeSetups());
+    yield* this.#runTurns(() => {
+      for (const id of ids) this.clients.resumeSetup(id);
+    });
     // The model checker starts and sets up one node at a time.
     this.waiting.sort((a, b) => ids.indexOf(a.src) - ids.indexOf(b.src));
     yield* this.#deliverUntilQuiet(); // Finish startup traffic before the first client request.
@@ -346,10 +354,11 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   /** Starts a node, and sends it `init` followed by the workload's setup request. */
-  #launch(node: StepperNode): void {
+  #launch(node: StepperNode, isInitOnly = false): void {
     const setUp = this.subject.workload.setUp?.(node.id, this.topology);
     node.start();
-    this.clients.setUp(node.id, [createInitRequest(node.id, this.nodeIds), setUp ?? []].flat());
+    const requests = [createInitRequest(node.id, this.nodeIds), setUp ?? []].flat();
+    this.clients.setUp(node.id, requests, isInitOnly);
   }
 
   #send(message: Message): void {

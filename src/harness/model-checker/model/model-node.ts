@@ -23,7 +23,7 @@ import { UsageError } from '../../../node/wire/usage-error.ts';
 import { CodeIdentities } from './code-identities.ts';
 import { chooseRequestId, getIdPrefix, isRenumbered, makeStale, reusesId } from './request-ids.ts';
 
-/** An input to one node: a restart, a kill, a timer, elapsed time, or a message. */
+/** An input to one node: a restart, its setup, a kill, a timer, elapsed time, or a message. */
 export type NodeEvent = NodeStep | Message;
 
 /**
@@ -80,6 +80,8 @@ export class ModelNode {
   readonly usage = new Set<NodeUsage>();
   /** Whether the node was killed permanently. */
   isGone = false;
+  /** Whether the request that follows `init` is held back until a `setup` event. */
+  isSetupHeld = false;
   /** Describes an unexpected stop, a failed setup, or a message to an unknown destination. */
   failure: string | undefined;
   /** For each timer, its index before the last event, or -1 if that event set it. */
@@ -181,7 +183,8 @@ export class ModelNode {
     const timers = this.timers.map(({ delayMs, after }) => [delayMs, after]);
     const captured = this.#node.captureMemory(this.#code.identify, this.#mode);
     const memory = this.#mode.countsSharing ? new WithSharing(captured) : captured;
-    return [this.isGone || this.#starts, memory, timers, this.#disk?.contents, this.pendingSetup];
+    const setup = this.isSetupHeld ? [this.pendingSetup] : this.pendingSetup;
+    return [this.isGone || this.#starts, memory, timers, this.#disk?.contents, setup];
   }
 
   /** Records the IDs that appear in a serialized state or message of this node. */
@@ -271,9 +274,11 @@ export class ModelNode {
 
   #choose(choice: NodeStep): void {
     const node = this.#node;
-    if (choice.verb === 'restart') this.#start(choice.isEmpty ?? false);
+    if (choice.verb === 'restart') this.#start(choice);
+    else if (choice.verb === 'setup') this.isSetupHeld = false;
     else if (choice.verb === 'kill') {
       node.kill();
+      this.isSetupHeld = false;
       this.isGone = choice.isForever ?? false;
     } else if (choice.verb === 'pass') this.#pass(choice.ms, choice.isPause);
     else if (choice.place) {
@@ -288,8 +293,9 @@ export class ModelNode {
     else this.#node.advanceTime(ms);
   }
 
-  #start(isDiskEmpty: boolean): void {
-    if (isDiskEmpty) this.#disk?.erase();
+  #start({ isEmpty = false, isInitOnly = false }): void {
+    if (isEmpty) this.#disk?.erase();
+    this.isSetupHeld = isInitOnly;
     this.#clock.jumpTo(START_INTERVAL_MS * NANOSECONDS_PER_MS * this.#starts++);
     this.#setup = new NodeSetup(this.id, this.#requests, getReplyValidator(this.#replySchemas));
     this.#node.start();
@@ -299,7 +305,9 @@ export class ModelNode {
 
   #continueSetup(): void {
     const setup = this.#setup;
-    for (let body = setup?.takeRequest(); body; body = setup?.takeRequest()) {
+    const takeRequest = () =>
+      this.isSetupHeld && setup?.pendingType !== 'init' ? undefined : setup?.takeRequest();
+    for (let body = takeRequest(); body; body = takeRequest()) {
       this.#node.deliver(SETUP_CLIENT, body);
       this.#endTurn();
     }

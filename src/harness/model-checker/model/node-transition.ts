@@ -51,6 +51,8 @@ export interface LocalNodeState {
   timerDelays: readonly number[];
   /** The type of the setup request that the node hasn't replied to, if any. */
   pendingSetup: string | undefined;
+  /** Whether a `setup` event is enabled. */
+  isSetupHeld: boolean;
   /** Whether client operations can't begin yet. See `ModelNode.delaysClients`. */
   delaysClients: boolean;
   /** The kind of sender that the node is waiting for. Always `nothing` while a timer is set. */

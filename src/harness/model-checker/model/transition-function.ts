@@ -342,6 +342,7 @@ export class TransitionFunction {
         ? remainingTimes.map((remaining) => remaining / NANOSECONDS_PER_MS)
         : timers.map(({ delayMs }) => delayMs),
       pendingSetup: modelNode.pendingSetup,
+      isSetupHeld: modelNode.isSetupHeld,
       delaysClients: modelNode.delaysClients,
       awaits: timers.length > 0 ? 'nothing' : modelNode.awaits,
       viewId,

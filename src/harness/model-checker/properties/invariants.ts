@@ -121,7 +121,8 @@ export class Invariants {
     const nodes: LocalNodeState[] = [];
     for (let node = 0; node < cluster.length - 2; node++) {
       const state = behavior.states[cluster[node]!]!;
-      if (!state.isGone && (!state.isRunning || state.timers.length > 0)) return undefined;
+      if (!state.isGone && (!state.isRunning || state.timers.length > 0 || state.isSetupHeld))
+        return undefined;
       nodes.push(state);
     }
     if (

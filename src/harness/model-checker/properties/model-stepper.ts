@@ -155,6 +155,11 @@ export class ModelStepper extends BaseStepper<number> {
     return this.#getNodeState(parseNodeIndex(id)).isGone;
   }
 
+  protected isSetupHeld(id: EndpointId): boolean {
+    const { isRunning, isSetupHeld } = this.#getNodeState(parseNodeIndex(id));
+    return isRunning && isSetupHeld;
+  }
+
   #getNodeState(node: number): LocalNodeState {
     return this.#model.behavior.states[this.#cluster[node] as number] as LocalNodeState;
   }

@@ -24,6 +24,8 @@ export interface ClusterModel {
   behavior: TransitionFunction;
   networks: NetworkModel;
   clients: ClientModel;
+  /** Whether the workload sends a setup request after `init`, such as `topology`. */
+  hasSetupRequest?: boolean;
 }
 
 /** The bounds on faults and timers in one trace. */
@@ -52,8 +54,9 @@ export class StateSearch {
   readonly #obsolete: ObsoleteMessages | undefined;
   readonly #start: Int32Array;
   readonly #nodeCount: number;
-  /** For each node, the events that restart it, kill it, and advance its clock. */
-  readonly #nodeEvents: readonly { restarts: number[]; kills: number[]; pass: number }[];
+  /** For each node, the events that restart it, set it up, kill it, and advance its clock. */
+  readonly #nodeEvents: readonly (Record<'restarts' | 'emptyRestarts' | 'kills', number[]> &
+    Record<'setup' | 'pass', number>)[];
   readonly #states = new TupleInterner();
   /**
    * Canonical keys under the symmetry reduction or the state abstraction. A key has the same ID as
@@ -98,11 +101,17 @@ export class StateSearch {
     this.#nodeCount = start.length - 3;
     this.#nodeEvents = Array.from({ length: this.#nodeCount }, (_, node) => {
       const internEvent = (event: NodeEvent) => model.behavior.internEvent(node, event);
-      const restarts = [internEvent({ verb: 'restart' })];
-      if (faultBounds.emptyDisks) restarts.push(internEvent({ verb: 'restart', isEmpty: true }));
+      // Other events can occur between `init` and the setup request. The restart that includes both
+      // adds no states, and keeps most counterexamples one step shorter.
+      const variants = model.hasSetupRequest ? [{}, { isInitOnly: true }] : [{}];
+      const restarts = variants.map((variant) => internEvent({ verb: 'restart', ...variant }));
+      const emptyRestarts = (faultBounds.emptyDisks ? variants : []).map((variant) =>
+        internEvent({ verb: 'restart', isEmpty: true, ...variant }),
+      );
       const kills = [internEvent({ verb: 'kill' })];
       if (faultBounds.stayDown) kills.push(internEvent({ verb: 'kill', isForever: true }));
-      return { restarts, kills, pass: internEvent({ verb: 'pass' }) };
+      const [setup, pass] = [internEvent({ verb: 'setup' }), internEvent({ verb: 'pass' })];
+      return { restarts, emptyRestarts, setup, kills, pass };
     });
     this.#current = start.slice();
     this.#next = start.slice();
@@ -201,16 +210,15 @@ export class StateSearch {
     for (let node = 0; node < this.#nodeCount; node++)
       delaysClients ||= getNodeState(node).delaysClients;
     for (let node = 0; node < this.#nodeCount; node++) {
-      const { isRunning, isGone, timers } = getNodeState(node);
+      const { isRunning, isGone, isSetupHeld, timers } = getNodeState(node);
       if (isGone) continue;
-      const { restarts, kills, pass } = this.#nodeEvents[node]!;
+      const { restarts, emptyRestarts, setup, kills, pass } = this.#nodeEvents[node]!;
       if (!isRunning) {
-        const [restart, ...emptyDiskRestarts] = restarts as [number, ...number[]];
-        this.#applyEvent(restart, 'normal', network, faultCounts);
-        for (const event of emptyDiskRestarts)
-          this.#applyEvent(event, 'fault', network, faultCounts);
+        for (const event of restarts) this.#applyEvent(event, 'normal', network, faultCounts);
+        for (const event of emptyRestarts) this.#applyEvent(event, 'fault', network, faultCounts);
         continue;
       }
+      if (isSetupHeld) this.#applyEvent(setup, 'normal', network, faultCounts);
       const countsAfterTimer = this.#incrementCount(faultCounts, 'timers');
       if (countsAfterTimer === -1 && timers.length > 0)
         this.faultFreeTransitions.add(OUT_OF_BOUNDS);

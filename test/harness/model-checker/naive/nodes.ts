@@ -12,6 +12,7 @@ interface NodeState {
   node: number;
   events: NodeEvent[];
   isRunning: boolean;
+  isSetupHeld: boolean;
   failure?: string | undefined;
   /** The timers that can fire next. */
   timers: number[];
@@ -68,6 +69,7 @@ export class NaiveNodes {
       node,
       events,
       isRunning: snapshot !== undefined,
+      isSetupHeld: modelNode.isSetupHeld,
       failure,
       timers: timers.flatMap(({ after }, place) => (after.length === 0 ? place + 1 : [])),
       hasTimers: timers.length > 0,

@@ -258,21 +258,22 @@ class NaiveSearch {
 
   #getNodeSteps(cluster: Cluster, node: number): { next: Cluster | undefined; isFault: boolean }[] {
     const { bounds, countsTime } = this.#options;
-    const { isRunning, timers } = this.#nodes.getState(cluster.nodes[node]!);
+    const { isRunning, isSetupHeld, timers } = this.#nodes.getState(cluster.nodes[node]!);
     const createStep = (from: Cluster, event: NodeEvent, isFault = false) => ({
       next: this.#applyEvent(from, node, event),
       isFault,
     });
     if (!isRunning) {
-      const emptyRestart = createStep(cluster, { verb: 'restart', isEmpty: true }, true);
-      return [
-        createStep(cluster, { verb: 'restart' }),
-        ...(bounds.emptyDisks ? [emptyRestart] : []),
-      ];
+      return (this.#options.workload.setUp ? [false, true] : [false]).flatMap((isInitOnly) =>
+        (bounds.emptyDisks ? [false, true] : [false]).map((isEmpty) =>
+          createStep(cluster, { verb: 'restart', isEmpty, isInitOnly }, isEmpty),
+        ),
+      );
     }
     const afterTimer = this.#spend(cluster, 'timers');
     const killed = this.#spend(cluster, 'kills');
     return [
+      ...(isSetupHeld ? [createStep(cluster, { verb: 'setup' })] : []),
       ...(afterTimer ? timers.map((place) => createStep(afterTimer, { verb: 'fire', place })) : []),
       ...(afterTimer && countsTime ? [createStep(afterTimer, { verb: 'pass' })] : []),
       ...this.#getEnabledOperations(cluster, node).map((index) => ({
@@ -348,7 +349,9 @@ class NaiveSearch {
     const states = nodes.map((key) => this.#nodes.getState(key));
     const isChanged = ({ next }: Step) => this.#getKey(next) !== this.#getKey(cluster);
     const isStuck =
-      states.every(({ isRunning, hasTimers }) => isRunning && !hasTimers) &&
+      states.every(
+        ({ isRunning, hasTimers, isSetupHeld }) => isRunning && !hasTimers && !isSetupHeld,
+      ) &&
       this.#ids.every((_, node) => this.#getEnabledOperations(cluster, node).length === 0) &&
       (this.#options.bounds.links === 'stubborn'
         ? !this.#stepsFrom({ ...cluster, misstep: undefined }).some(
@@ -385,6 +388,8 @@ class NaiveSearch {
         if (!this.#nodes.getState(cluster.nodes[node]!).isRunning) {
           cluster = this.#applyEvent(cluster, node, { verb: 'restart' })!;
         }
+        if (this.#nodes.getState(cluster.nodes[node]!).isSetupHeld)
+          cluster = this.#applyEvent(cluster, node, { verb: 'setup' })!;
       }
       cluster = this.#deliverAll(cluster);
       for (const node of this.#ids.keys()) {
