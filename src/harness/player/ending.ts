@@ -20,6 +20,8 @@ export { drainGenerator };
 const FIRST_CHECK_ROUND = 20;
 /** A violation that persists after this many rounds is reported. */
 const MAX_ROUNDS = 200;
+/** The simulator's default time between the last fault and the final reads. */
+const QUIET_TIME_MS = 10_000;
 /** Maximum number of final operations per client. */
 const MAX_FINAL_OPERATIONS = 50;
 
@@ -84,6 +86,8 @@ export interface ScenarioEnding {
   /** Set if the cluster never became stable. */
   wait: EndlessWait | undefined;
   asked: ClientNodeNames;
+  /** Whether a node read its clock, including during the final operations. */
+  readsClock: boolean;
 }
 
 /** A wait that didn't end while the cluster ran without faults. */
@@ -106,21 +110,24 @@ export function* completeScenario(
   yield* stepper.runAll(choices);
   let ending!: ScenarioEnding;
   let hasSettled = false;
+  let hasRepeated = false;
   let elapsedMs = 0;
+  let runRound = function* (): Turns<boolean> {
+    yield* stepper.runAll(stepper.generateRecoverySteps());
+    elapsedMs += stepper.roundMs;
+    const hasFailed = yield* stepper.runRound();
+    hasSettled ||= stepper.unsettled === undefined;
+    return hasFailed;
+  };
   const cluster: CompletableCluster<true> = {
     get state() {
       // Equal fingerprints don't prove a cycle if a node has hidden state or has read its clock.
       if (subject.hasHiddenState?.()) return stepper.choices.length;
       return `${stepper.nodes.map(({ clockReads }) => clockReads).join()} ${stepper.fingerprint}`;
     },
-    *runRound() {
-      yield* stepper.runAll(stepper.generateRecoverySteps());
-      elapsedMs += stepper.roundMs;
-      const hasFailed = yield* stepper.runRound();
-      hasSettled ||= stepper.unsettled === undefined;
-      return hasFailed;
-    },
+    runRound: () => runRound(),
     *ask(isRepeating) {
+      hasRepeated = isRepeating;
       const description = hasSettled ? undefined : stepper.unsettled;
       const hasTimedOut =
         stepper.clients.waiting > 0 && elapsedMs > getReplyTimeoutMs(subject.workload);
@@ -133,7 +140,28 @@ export function* completeScenario(
     },
   };
   yield* runToCompletion(cluster);
-  return ending;
+  const firstEnding = ending;
+  const mayConverge = () =>
+    subject.workload.hasFinalOperations &&
+    ending.findings.length > 0 &&
+    ending.findings === ending.replyFindings &&
+    stepper.clients.violations.length === 0;
+  // The result of a read can depend on the clock even if the state no longer changes.
+  if (mayConverge() && ending.readsClock && elapsedMs < QUIET_TIME_MS) {
+    for (let hasFailed = false; !hasFailed && elapsedMs < QUIET_TIME_MS;)
+      hasFailed = yield* runRound();
+    yield* cluster.ask(hasRepeated);
+  }
+  // The rounds may have ended before a slow timer, such as periodic repair, had its turn.
+  if (mayConverge() && !hasRepeated && hasUnequalTimers(stepper)) {
+    runRound = () => stepper.runOldestTimers();
+    yield* runToCompletion(cluster);
+  }
+  return ending.findings.length === 0 ? ending : firstEnding;
+}
+
+function hasUnequalTimers({ nodes }: Stepper): boolean {
+  return new Set(nodes.flatMap(({ timers }) => timers.map(({ delayMs }) => delayMs))).size > 1;
 }
 
 /**
@@ -193,6 +221,7 @@ function* runFinalOperations(
     replyFindings,
     wait,
     asked,
+    readsClock: nodes.some(({ clockReads }) => clockReads),
   };
 }
 

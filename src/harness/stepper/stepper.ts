@@ -2,6 +2,8 @@ import { getOrAdd } from '../utils/get-or-add.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import type { View } from '../../node/api/view.ts';
 import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
+import { NANOSECONDS_PER_MS } from '../cluster/time/clock.ts';
+import type { PausableTimer } from '../cluster/time/pausable-clock.ts';
 import { Random } from '../cluster/time/random.ts';
 import { buildTopology, type Topology, topologyNames } from '../cluster/network/topologies.ts';
 import type { MaelstromService } from '../cluster/services/service.ts';
@@ -173,6 +175,26 @@ export class Stepper extends BaseStepper<StepperMessage> {
   *runRound(): Turns<boolean> {
     yield* this.runAll(this.generateRecoverySteps());
     yield* this.passTime(this.roundMs);
+    if (this.waiting.length > 0) yield* this.deliverWaiting();
+    return this.hasFailed;
+  }
+
+  /**
+   * Like `runRound`, but fires the oldest timer of each node however far away it is, as the model
+   * checker does. Frequent timers then can't keep a slow one from firing.
+   */
+  *runOldestTimers(): Turns<boolean> {
+    const getSetTime = ({ dueAt, delayMs }: PausableTimer) =>
+      Math.round(dueAt / NANOSECONDS_PER_MS - delayMs);
+    for (const { id, isRunning, timers } of this.nodes) {
+      // Timers that were set together always fire in the order of their delays.
+      const index = timers.findIndex((timer) =>
+        timers.every(
+          (other) => getSetTime(other) !== getSetTime(timer) || other.delayMs >= timer.delayMs,
+        ),
+      );
+      if (isRunning && index !== -1) yield* this.run(`fire ${id} ${index + 1}`);
+    }
     if (this.waiting.length > 0) yield* this.deliverWaiting();
     return this.hasFailed;
   }
