@@ -328,10 +328,10 @@ it.each<[string, object]>([
   await expect(check(createNode(config))).rejects.toThrow(message);
 });
 
-it('verify treats a message to a node that does not exist as lost', async () => {
+it('verify reports a message to a node that does not exist', async () => {
   const send = emit({ type: 'send', dest: 'n3', body: { type: 'fail' } });
   expect(await check(createNode({ states: { ok: repeat(send) } }))).toMatchObject({
-    end: 'complete',
-    states: 1,
+    end: 'problem',
+    problem: 'n0 sent a message to unknown dest "n3"',
   });
 });
