@@ -118,6 +118,26 @@ describe.each(['source', 'built'])('maelstate run with a %s file', (kind) => {
     expect(body.context.isKnown).toBe(true);
   }, 120_000);
 
+  test("tells an exported error class from a library's class of the same name after a restart", async () => {
+    const source = `import { assign, createMachine } from 'xstate';
+      const library = { TimeoutError: class extends Error { isFromLibrary = true; } };
+      export class TimeoutError extends Error {}
+      const classes = [TimeoutError, library.TimeoutError];
+      export default createMachine({
+        id: 'errors',
+        on: {
+          fail: { actions: assign({ errors: () => classes.map((Class) => new Class()) }) },
+          check: { actions: assign({ found: ({ context }) => context.errors.map((error) => classes.indexOf(error.constructor)) }) },
+        },
+      });`;
+    await (
+      await start('errors', source)
+    )('/errors/a', '{"type":"fail"}');
+    await services.pop()?.end('SIGTERM');
+    const post = await startService(kind === 'built' ? 'errors' : 'errors.ts');
+    expect((await post('/errors/a', '{"type":"check"}')).body.context.found).toEqual([0, 1]);
+  }, 120_000);
+
   test("provides XState's exports whose names start with an underscore", async () => {
     const post = await start(
       'events',
@@ -147,7 +167,7 @@ describe.each(['source', 'built'])('maelstate run with a %s file', (kind) => {
 
   test('rejects a number that JavaScript would round', async () => {
     const source = `export { default } from ${JSON.stringify(join(machines, 'lin-kv/lin-kv.ts'))};`;
-    const post = await start('store', source);
+    const post = await start('numbers', source);
     expect(await post('/write', '{"key":"a","value":12345678901234567891}')).toMatchObject({
       status: 400,
       body: { text: expect.stringContaining('which JavaScript rounds') },

@@ -87,7 +87,7 @@ async function expectAllExports(file: string, args: string[]): Promise<void> {
     context: { conversions: 1 },
   });
   expect(await second.call('POST', '/ticket/b', { type: 'check' })).toMatchObject({
-    context: { isDeclined: true },
+    context: { isTimeout: true },
   });
 }
 
@@ -146,25 +146,37 @@ describeOnPostgres('PostgreSQL', () => {
   });
 });
 
+const STORES_CLASSES = new Set(['2614882a', '9492943e']);
+
 describe.each(earlierReleases.length > 0 ? earlierReleases : releases)(
   'an upgrade from $commit',
-  ({ directory }) => {
+  ({ commit, directory }) => {
     test.each([
       ['source', 'source'],
       ['built', 'built'],
       ['source', 'built'],
     ] as const)(
-      'neither blocks nor converts an actor of an unchanged module: %s to %s',
+      'keeps the actors of an unchanged module as they are: %s to %s',
       async (before, after) => {
         const args = inDataDirectory();
         const old = await start(directory, getFiles(directory)[before], args);
         await old.call('PUT', '/ticket/a', {});
+        await old.call('PUT', '/ticket/b', {});
+        await old.call('POST', '/ticket/b', { type: 'pay' });
+        const isDeclined = async () => (await old.call('GET', '/ticket/b')).value === 'declined';
+        await waitUntil('the error is stored', isDeclined);
         await old.stop();
         const next = await start(CURRENT_RELEASE, getFiles(CURRENT_RELEASE)[after], args);
         expect(await next.call('POST', '/ticket/a', { type: 'check' })).toMatchObject({
           status: 'active',
           value: 'open',
           context: { conversions: 0 },
+        });
+        // Earlier builds minified class names, and the older releases stored no class at all.
+        const hasClassName =
+          directory === CURRENT_RELEASE || (before === 'source' && STORES_CLASSES.has(commit));
+        expect(await next.call('POST', '/ticket/b', { type: 'check' })).toMatchObject({
+          context: { error: expect.anything(), ...(hasClassName && { isTimeout: true }) },
         });
       },
       TIMEOUT_MS,

@@ -5,8 +5,6 @@ import { assign, fromCallback, fromPromise, setup } from 'xstate';
 const version = process.env['VERSION'] ?? '1';
 const open = version === '1' ? 'open' : 'active';
 
-export class Declined extends Error {}
-
 // A bundle that also contains the actor host renames these, because the host has the same names.
 const now = () => Date.now();
 const hash = (value: unknown) => String(value);
@@ -14,18 +12,25 @@ function remind() {
   hash(now());
 }
 
+// The host has a class with this name, and renaming `now` changes the length of this one.
+export class TimeoutError extends Error {
+  at = now();
+}
+
 export default setup({
   actors: {
-    charge: fromPromise(() => Promise.reject(new Declined('no funds'))),
+    charge: fromPromise(() => Promise.reject(new TimeoutError('no reply'))),
     hang: fromPromise(() => new Promise(() => {})),
   },
 }).createMachine({
   id: 'ticket',
   version,
-  context: { card: 'secret', conversions: 0, error: undefined as unknown, isDeclined: false },
+  context: { card: 'secret', conversions: 0, error: undefined as unknown, isTimeout: false },
   initial: open,
   on: {
-    check: { actions: assign({ isDeclined: ({ context }) => context.error instanceof Declined }) },
+    check: {
+      actions: assign({ isTimeout: ({ context }) => context.error instanceof TimeoutError }),
+    },
   },
   states: {
     [open]: {

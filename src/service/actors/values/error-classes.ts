@@ -3,6 +3,7 @@
  *
  * A class is identified by its lineage: its own name followed by the names of its ancestors, such as
  * `Throttled<HttpError<Error`. Classes with the same lineage are told apart by the length of their source code.
+ * Editing or bundling a class can change that length. If no class has the stored length, the exported one is used.
  */
 
 import type { Log } from '../../../node/api/log.ts';
@@ -20,6 +21,8 @@ const MAX_HEAP_SCANS = 3;
 
 /** The known error prototypes, by lineage and then by source length. `null` marks an ambiguous entry. */
 const prototypes = new Map<string, Map<number, object | null>>();
+/** The prototypes of the classes that machine modules export, by lineage. */
+const exportedPrototypes = new Map<string, Set<object>>();
 const ids = new WeakMap<object, ErrorClassId>();
 /** The lineages that have caused a heap scan. */
 const scannedFor = new Set<string>();
@@ -52,11 +55,13 @@ export function registerErrorPrototype(prototype: object): ErrorClassId {
   return id;
 }
 
-/** Registers the error classes among a module's exports, so that finding them needs no heap scan. */
+/** Registers the error classes among a module's exports, so that finding an unchanged one needs no heap scan. */
 export function registerExportedErrors(module: object): void {
   for (const value of Object.values(module)) {
     if (typeof value === 'function' && value.prototype instanceof Error) {
-      registerErrorPrototype(value.prototype);
+      const { lineage } = registerErrorPrototype(value.prototype);
+      const exported = exportedPrototypes.get(lineage) ?? new Set();
+      exportedPrototypes.set(lineage, exported.add(value.prototype));
     }
   }
 }
@@ -74,14 +79,18 @@ export function findErrorPrototype({ lineage, sourceLength }: ErrorClassId): obj
   const isKnown = isBuiltIn(names) || prototypes.get(lineage)?.has(sourceLength);
   if (!isKnown && !scannedFor.has(lineage) && scannedFor.size < MAX_HEAP_SCANS) {
     scannedFor.add(lineage);
-    const warning = `Scanning the heap for the error class "${names[0]}", which blocks the event loop. To avoid this, export ${names[0]} from the machine's module. If you call serve(), pass it the whole module (import * as).`;
+    // Even if a class with this lineage is exported, the error can belong to a library's class.
+    const advice = exportedPrototypes.has(lineage)
+      ? 'The exported class of that name has changed since the error was stored, or the error belongs to another class.'
+      : `To avoid this, export ${names[0]} from the machine's module. If you call serve(), pass it the whole module (import * as).`;
+    const warning = `Scanning the heap for the error class "${names[0]}", which blocks the event loop. ${advice}`;
     [...scanLogs].at(-1)?.(warning, 'warning');
     registerLoadedClasses();
   }
   for (; !isBuiltIn(names); names.shift()) {
     const candidates = prototypes.get(names.join(SEPARATOR));
-    // A new version of the application may have changed the source code of the class.
-    const [only] = candidates?.size === 1 ? candidates.values() : [];
+    const preferred = exportedPrototypes.get(names.join(SEPARATOR)) ?? candidates;
+    const [only] = preferred?.size === 1 ? preferred.values() : [];
     const prototype = candidates?.get(sourceLength) ?? only;
     if (prototype) return prototype;
   }
