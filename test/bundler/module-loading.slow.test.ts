@@ -118,6 +118,53 @@ describe.each(['source', 'built'])('maelstate run with a %s file', (kind) => {
     expect(body.context.isKnown).toBe(true);
   }, 120_000);
 
+  test.each(['the parent', 'the children', 'both'])(
+    'hosts a machine that calls fast() on %s',
+    async (part) => {
+      const [parent, child] = ['the children', 'the parent'].map((other) =>
+        part === other ? '' : 'fast',
+      );
+      const source = `import { fast } from 'maelstate/fast';
+        import { assign, createMachine, sendParent, sendTo, setup } from 'xstate';
+        const count = assign({ n: ({ context }) => context.n + 1 });
+        const report = sendParent(({ context, self }) => ({ type: 'report', counts: { [self.id]: context.n } }));
+        const createChild = () => ${child}(createMachine({
+          context: { n: 0 },
+          initial: 'idle',
+          states: {
+            idle: { on: { add: { actions: [count, report] }, spin: 'spinning' } },
+            spinning: { always: { actions: count } },
+          },
+        }));
+        let guardCalls = 0;
+        export default ${parent}(setup({ actors: { named: createChild() } }).createMachine({
+          id: 'counter',
+          context: { n: 0 },
+          invoke: [{ id: 'named', src: 'named' }, { id: 'inline', src: createChild(), onError: { actions: assign({ isStopped: true }) } }],
+          on: {
+            add: { actions: [count, sendTo('named', { type: 'add' }), sendTo('inline', { type: 'add' })] },
+            report: { actions: assign(({ event }) => event.counts) },
+            spin: { actions: sendTo('inline', { type: 'spin' }) },
+            once: { guard: () => ++guardCalls === 1, actions: count },
+          },
+        }));`;
+      const name = `fast-${part.replace(' ', '-')}`;
+      let post = await start(name, source);
+      const send = (type: string) => post('/counter/a', JSON.stringify({ type }));
+      expect((await send('add')).body.context).toEqual({ n: 1, named: 1, inline: 1 });
+
+      await services.pop()?.end('SIGTERM');
+      post = await startService(kind === 'built' ? name : `${name}.ts`);
+      expect((await send('add')).body.context).toEqual({ n: 2, named: 2, inline: 2 });
+      // The host must not evaluate a guard again to find out whether the event was accepted.
+      expect((await send('once')).body).toMatchObject({ taken: true, context: { n: 3 } });
+      expect((await send('once')).body).toMatchObject({ taken: false, context: { n: 3 } });
+      // An inline child keeps the interpreter of its own bundle, whose loops the host must also stop.
+      expect((await send('spin')).body.context.isStopped).toBe(true);
+    },
+    120_000,
+  );
+
   test("tells an exported error class from a library's class of the same name after a restart", async () => {
     const source = `import { assign, createMachine } from 'xstate';
       const library = { TimeoutError: class extends Error { isFromLibrary = true; } };

@@ -39,6 +39,9 @@ const charts = new WeakMap<AnyStateMachine, CompiledChart>();
 export function fast<M extends AnyStateMachine>(machine: M): M {
   let fastMachine = fastMachines.get(machine) as M | undefined;
   if (!fastMachine) {
+    // A built file has its own copy of this module. `trySendEvent` only works with this copy's interpreter.
+    const original = getOriginalMachine(machine);
+    if (original) return fast(original as M);
     fastMachine = machine.provide({}) as M;
     for (const key of [machine, fastMachine]) fastMachines.set(key, fastMachine);
     accelerate(fastMachine);
