@@ -47,6 +47,22 @@ describe('a module that logs while it loads', () => {
     const { stdout, stderr } = await lab('diagram logs.ts --format json');
     expect([JSON.parse(stdout).id, stderr]).toEqual(['echo', 'banner\nbanner\n']);
   });
+
+  test.each([
+    'test -w echo --bin logs.ts --simulate --time-limit 1',
+    'explore -w echo --bin logs.ts --runs 2',
+    'verify -w echo --bin logs.ts',
+  ])(
+    'writes to stderr in %s',
+    async (command) => {
+      expect(await lab(command)).toMatchObject({
+        status: 0,
+        stdout: expect.not.stringContaining('banner'),
+        stderr: expect.stringContaining('banner'),
+      });
+    },
+    120_000,
+  );
 });
 
 test.each(['build', 'run', 'diagram'])(

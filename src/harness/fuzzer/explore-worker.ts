@@ -1,3 +1,4 @@
+import { Console } from 'node:console';
 import { loadBuiltNode } from '../../bundler/load-node.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import { parseNodeArguments } from '../../node/runtime/options/command-line.ts';
@@ -10,6 +11,8 @@ import { Budget } from './budget.ts';
 import { shrink } from './shrink.ts';
 import { loadBuiltWorkload, type WorkloadModule } from '../workloads/load-workload.ts';
 
+// A thread has its own console, and stdout is reserved for the command's result.
+Object.assign(console, new Console(process.stderr));
 redirectNodeConsole();
 
 /** A batch of fuzzing runs for one worker thread. */
