@@ -14,6 +14,14 @@ const from = (specifier: string) => `import { value } from '${specifier}';`;
 const tsconfig = (compilerOptions: object, rest = {}) =>
   JSON.stringify({ compilerOptions, ...rest });
 const aliases = { paths: { '@/*': ['./lib/*'] } };
+const dualPackage = {
+  'node_modules/a/package.json':
+    '{"main":"b.js","exports":{"import":"./a.mjs","require":"./b.js"}}',
+  'node_modules/a/a.mjs': FOUND,
+  'node_modules/a/b.js': "exports.value = 'shadowed';",
+  'node_modules/a/c.mjs': FOUND,
+};
+const DECLARATION = 'export declare const value: string;';
 
 /** Each style is a directory whose `main.ts` must get `value` to be `found`. */
 const styles: Record<string, Record<string, string>> = {
@@ -68,6 +76,23 @@ const styles: Record<string, Record<string, string>> = {
     'node_modules/a/index.js': "exports.value = 'shadowed';",
     'tsconfig.json': tsconfig({ paths: { a: ['./lib/a'] } }),
   },
+  'paths to another package': {
+    'main.ts': from('a'),
+    'node_modules/a/index.js': "exports.value = 'shadowed';",
+    'node_modules/b/package.json': '{}',
+    'node_modules/b/index.js': "exports.value = 'found';",
+    'tsconfig.json': tsconfig({ paths: { a: ['./node_modules/b'] } }),
+  },
+  'paths to a file that a package does not export': {
+    'main.ts': from('a/c.mjs'),
+    ...dualPackage,
+    'tsconfig.json': tsconfig({ paths: { '*': ['./node_modules/*'] } }),
+  },
+  'paths to types that have no package': {
+    'main.ts': `import 'types'; ${FOUND}`,
+    'types.d.ts': DECLARATION,
+    'tsconfig.json': tsconfig({ paths: { types: ['./types.d.ts'] } }),
+  },
   baseUrl: {
     'main.ts': from('lib/a'),
     'lib/a.ts': FOUND,
@@ -109,6 +134,23 @@ const styles: Record<string, Record<string, string>> = {
     'a.svg': '<svg/>',
   },
 };
+
+/** Projects whose `paths` only tell the compiler where the types of the package `a` are. */
+const typeOnlyPaths: Record<string, [options: object, files?: Record<string, string>]> = {
+  'a .d.ts file': [{ paths: { a: ['./types/a.d.ts'] } }, { 'types/a.d.ts': DECLARATION }],
+  'a .d.mts file': [{ paths: { '*': ['./types/*.d.mts'] } }, { 'types/a.d.mts': DECLARATION }],
+  'a directory of types': [{ paths: { '*': ['./types/*'] } }, { 'types/a.d.ts': DECLARATION }],
+  node_modules: [{ paths: { '*': ['./node_modules/*', './types/*'] } }],
+  'the package itself': [{ baseUrl: '.', paths: { a: ['node_modules/a'] } }],
+};
+for (const [target, [options, files]] of Object.entries(typeOnlyPaths)) {
+  const common = { 'main.ts': from('a'), ...dualPackage, ...files };
+  styles[`paths to ${target}`] = { ...common, 'tsconfig.json': tsconfig(options) };
+  styles[`paths to ${target}, with a missing base configuration`] = {
+    ...common,
+    'tsconfig.json': tsconfig(options, { extends: '@example/missing' }),
+  };
+}
 
 /** The manual lists these as unsupported in Jest. */
 const stylesOutsideJest: typeof styles = {

@@ -18,6 +18,7 @@ import { assetModuleTypes, jsxRuntimeFallback } from './components.ts';
 import { PROVIDED_PACKAGES } from '../import-rules.ts';
 import { importMeta } from './import-meta.ts';
 import { partialTsconfig } from './partial-tsconfig.ts';
+import { typeOnlyPaths } from './type-only-paths.ts';
 import { isMissingTsconfig } from '../typescript/tsconfig.ts';
 
 /** A bundled script. */
@@ -79,6 +80,7 @@ export async function bundle(
       importMeta,
       providedPackagesPlugin,
       jsxRuntimeFallback,
+      typeOnlyPaths,
     ],
     onLog: (_, log) => {
       if (log.code === 'UNRESOLVED_IMPORT') problems.push(formatBundlerLog(log));
@@ -125,6 +127,7 @@ export async function importsNodeApi(file: string): Promise<boolean> {
     platform: 'node',
     moduleTypes: assetModuleTypes,
     logLevel: 'silent',
+    plugins: [typeOnlyPaths],
     external(id) {
       isFound ||= NODE_API_IMPORT.test(id);
       return isFound || PROVIDED_PACKAGES.test(id);

@@ -18,6 +18,9 @@ const BUNDLER_OPTIONS: ResolveOptions = {
   symlinks: false, // Node.js and Jest resolve links according to their own settings.
 };
 
+const FILE_SPECIFIER = /^[./]/;
+const DECLARATION_FILE = /\.d\.[mc]?ts$/;
+
 /**
  * Resolves imports as the bundler does, for Node.js and Jest. Those hosts try `findProjectFile`, then
  * their own resolution, which applies their export conditions to packages, and then `findFallback`.
@@ -32,6 +35,32 @@ export class ImportResolver {
 
   /** Resolves a project's relative imports, and those that `tsconfig.json` maps to files. */
   findProjectFile(specifier: string, importer: string): string | undefined {
+    const file = this.#resolveInProject(specifier, importer);
+    return file && this.#isOnlyForTypes(file, specifier, importer) ? undefined : file;
+  }
+
+  /** Returns whether `tsconfig.json` maps an import of a package only to locate the package's types. */
+  hasTypeOnlyPath(specifier: string, importer: string): boolean {
+    const file = this.#resolveInProject(specifier, importer);
+    return file !== undefined && this.#isOnlyForTypes(file, specifier, importer);
+  }
+
+  /**
+   * A mapping is only for types if the package can be imported without it, and it leads to a declaration
+   * file or back to the package. Following `"*": ["./node_modules/*"]` would bypass the package's `exports`.
+   */
+  #isOnlyForTypes(file: string, specifier: string, importer: string): boolean {
+    if (FILE_SPECIFIER.test(specifier)) return false;
+    const findInPackage = (options: ResolveOptions) =>
+      new this.#Resolver({ ...BUNDLER_OPTIONS, ...options }).sync(dirname(importer), specifier)
+        .path;
+    return (
+      (DECLARATION_FILE.test(file) || file === findInPackage({ exportsFields: [] })) &&
+      findInPackage({ conditionNames: ['node', 'import', 'require'] }) !== undefined
+    );
+  }
+
+  #resolveInProject(specifier: string, importer: string): string | undefined {
     const isUrl = /^[a-z]+:|\?|%|.#/.test(specifier);
     if (isUrl || isBuiltin(specifier) || !isProjectModule(importer)) return undefined;
     const options = { ...BUNDLER_OPTIONS, modules: [], exportsFields: [], importsFields: [] };
@@ -40,7 +69,7 @@ export class ImportResolver {
     const { path, error = '' } = resolver.resolveFileSync(importer, specifier);
     if (!error.includes('Tsconfig not found')) return path;
     const withoutTsconfig = new this.#Resolver(options);
-    const candidates = /^[./]/.test(specifier)
+    const candidates = FILE_SPECIFIER.test(specifier)
       ? [specifier]
       : mapImportPath(specifier, readCompilerOptions(importer));
     return candidates.map((id) => withoutTsconfig.sync(dirname(importer), id).path).find(Boolean);
