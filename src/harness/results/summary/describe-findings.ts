@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { parseExact, stringifyExact } from '../../../node/wire/exact-json.ts';
+import { clip } from '../../../node/wire/quote.ts';
 import { type Evidence, type Finding, type Validity } from '../../checkers/finding.ts';
 import type { Results, Verdict } from '../../checkers/checker.ts';
 import { getNodeForProcess, type TestOptions } from '../../runner/test-options.ts';
@@ -20,6 +21,12 @@ const nameByClientNumber: ProcessNamer = (process) => `client ${process}`;
 export function createNodeNames(options: TestOptions): ProcessNamer {
   return (process) => getNodeForProcess(process, options);
 }
+
+/** Findings quote what nodes sent, which can have any length. `results.json` has the full text. */
+const MAX_VALUE_LENGTH = 300;
+const MAX_SENTENCE_LENGTH = 1000;
+
+const clipSentence = (sentence: string) => clip(sentence, MAX_SENTENCE_LENGTH);
 
 /** Maelstrom's exit code for each verdict. */
 export const exitStatuses = new Map<Validity, number>([
@@ -51,8 +58,8 @@ export function summarizeResults(
   if (!finding) return { text: results.success ?? '' };
   const { type, problem, sentence = problem, evidence } = finding;
   const [cause] = evidence.flatMap(({ precededBy = [] }) => precededBy);
-  const text = sentence.replace(/\.$/, '');
-  return { text: cause ? `${text}. ${cause}` : text, finding: type };
+  const text = clipSentence(sentence.replace(/\.$/, ''));
+  return { text: cause ? `${text}. ${clipSentence(cause)}` : text, finding: type };
 }
 
 /**
@@ -161,7 +168,7 @@ function formatFinding(finding: Finding, getProcessName: ProcessNamer, remark?: 
   const more = isShort && shown.length > 1 && omittedCount > 0 ? [`and ${omittedCount} more`] : [];
   const text = formatProblemWithEvidence(finding, getProcessName);
   const first = remark ? `${/[.?!]$/.test(text) ? text : `${text}.`} ${remark}` : text;
-  return [first, ...shown, ...more].join('\n');
+  return [first, ...shown.map(clipSentence), ...more].join('\n');
 }
 
 /**
@@ -218,8 +225,9 @@ const MAX_LONG_FACTS = 3;
 function formatEvidence(evidence: Evidence): string {
   return getEvidenceFields(evidence)
     .map(([name, fact]) => {
-      if (name === 'value') return stringifyExact(fact);
-      const text = formatEvidenceValue(fact);
+      const fullText = name === 'value' ? stringifyExact(fact) : formatEvidenceValue(fact);
+      const text = clip(String(fullText), MAX_VALUE_LENGTH);
+      if (name === 'value') return text;
       return name === 'times' ? `${text} times` : `${name} ${text}`;
     })
     .join(', ');

@@ -6,7 +6,11 @@ import {
 } from '../../../../src/harness/results/summary/describe-findings.ts';
 import { buildStatisticsRows } from '../../../../src/harness/results/summary/statistics-rows.ts';
 import { formatSummaryRows } from '../../../../src/harness/results/summary/format-rows.ts';
-import { Suspicion, createUnknownFinding } from '../../../../src/harness/checkers/finding.ts';
+import {
+  type Evidence,
+  Suspicion,
+  createUnknownFinding,
+} from '../../../../src/harness/checkers/finding.ts';
 import type { Checker } from '../../../../src/harness/checkers/checker.ts';
 import { TestChecker } from '../../../../src/harness/checkers/test-checker.ts';
 import {
@@ -43,6 +47,28 @@ describe('getRunVerdict', () => {
       createUnknownFinding('stopped', 'interrupted'),
     );
     expect(getRunVerdict(results)).toEqual({ 'valid?': 'unknown', reason: 'interrupted' });
+  });
+});
+
+describe('a finding that quotes a huge value', () => {
+  const huge = 'x'.repeat(15_000);
+
+  it.each<[string, Evidence]>([
+    ['its sentence', {}],
+    ['a value', { value: huge, expected: 'short' }],
+    ['a nested value', { value: { echo: [huge] } }],
+    ['another field', { error: huge }],
+    ['a list', { missing: [...huge] }],
+    ['an explanation', { why: [huge] }],
+    ['a cause', { precededBy: [huge] }],
+    ['a question', { asks: [huge] }],
+  ])('is clipped in the summary: %s', (part, evidence) => {
+    const finding = new Suspicion('wrong', 'A reply was wrong.');
+    finding.add(evidence, part === 'its sentence' ? huge : undefined);
+    const results = new TestChecker({ conclude: () => ({ findings: [finding] }) }).conclude({});
+    const text = `${getRunVerdict(results).reason}\n${buildFindingRows(results).flat().join(' ')}`;
+    expect(text).toContain('…');
+    expect(text.length).toBeLessThan(3000);
   });
 });
 
