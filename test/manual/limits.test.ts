@@ -104,7 +104,7 @@ const crashLoops: Row[] = [
   ['restarts immediately', 'FREE_RESTARTS'],
   ['splits the interrupted actors', 'GROUP_COUNT'],
   ['An actor fails after', 'MAX_STRIKES'],
-  ['The count is reset', 'WATCH_MS'],
+  ['crash count is reset', 'WATCH_MS'],
 ];
 
 const sources = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
