@@ -64,8 +64,12 @@ export function replayTrace(
     } else if (nodeEvent.src.startsWith('n')) {
       const message = matcher.find(nodeEvent);
       if (!message) return undefined;
-      if (kind === 'duplicate') play.choose(formatMessageStep('double', play, message));
-      matcher.choose(formatMessageStep(kind === 'drop' ? 'drop' : 'deliver', play, message));
+      if (kind === 'duplicate') play.choose(formatFault('double', play, message));
+      matcher.choose(
+        kind === 'drop'
+          ? formatFault('drop', play, message)
+          : formatMessageStep('deliver', play, message),
+      );
     } else if (nodeEvent.body.msg_id === 1) {
       // Only the first request of an operation is a step. The stepper's client sends the rest
       // automatically.
@@ -80,11 +84,21 @@ export function replayTrace(
   if (waiting) {
     const inFlight = new Set(waiting.map((message) => matcher.find(behavior.getMessage(message))));
     for (const message of play.waiting) {
-      if (!inFlight.has(message)) play.choose(formatMessageStep('drop', play, message));
+      if (!inFlight.has(message)) play.choose(formatFault('drop', play, message));
     }
   }
   outages.finish();
   return play;
+}
+
+/**
+ * Returns the step that drops or duplicates a message. It always has a position, so that it stays
+ * one fault if a fixed node sends more messages on the link.
+ */
+function formatFault(verb: 'drop' | 'double', play: Stepper, message: StepperMessage): string {
+  const { src, dest } = message;
+  const onLink = play.waiting.filter((other) => other.src === src && other.dest === dest);
+  return formatStep({ verb, link: { src, dest, place: onLink.indexOf(message) + 1 } });
 }
 
 /** Adds the `pass` steps that keep killed nodes down for as long as in the search. */
