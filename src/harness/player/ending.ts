@@ -7,6 +7,7 @@ import { formatWordList } from '../utils/format.ts';
 import { HistoryOperationTracker } from '../history/operation-tracker.ts';
 import { resolveWorkloadSettings } from '../workloads/generators/settings.ts';
 import type { Workload } from '../workloads/workload.ts';
+import { MessageLoopError } from '../stepper/base-stepper.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
 import { drainGenerator, type Turns } from '../stepper/turns.ts';
 import { createOperationSource } from '../stepper/operation-text.ts';
@@ -101,17 +102,37 @@ interface EndlessWait {
   elapsedMs: number;
 }
 
-/** Continues a scenario without faults and runs the final operations. See `runToCompletion`. */
+/**
+ * Continues a scenario without faults and runs the final operations. See `runToCompletion`.
+ *
+ * @throws MessageLoopError if nodes keep replying to each other, unless a timer ends the exchange
+ *   and the run is then correct
+ */
 export function* completeScenario(
   subject: ScenarioTarget,
   choices: readonly string[],
 ): Generator<void, ScenarioEnding> {
+  try {
+    return yield* runWithoutFaults(subject, choices);
+  } catch (error) {
+    if (!(error instanceof MessageLoopError)) throw error;
+    const ending = yield* runWithoutFaults({ ...subject, interruptsExchanges: true }, choices);
+    if (ending.findings.length > 0) throw error;
+    return ending;
+  }
+}
+
+function* runWithoutFaults(
+  subject: ScenarioTarget,
+  choices: readonly string[],
+): Turns<ScenarioEnding> {
   const stepper = new Stepper(subject);
   yield* stepper.runAll(choices);
   let ending!: ScenarioEnding;
   let hasSettled = false;
   let hasRepeated = false;
   let elapsedMs = 0;
+  const isExchanging = () => subject.interruptsExchanges && stepper.waiting.length > 0;
   let runRound = function* (): Turns<boolean> {
     yield* stepper.runAll(stepper.generateRecoverySteps());
     elapsedMs += stepper.roundMs;
@@ -136,10 +157,11 @@ export function* completeScenario(
       // Without final operations, running longer can only help if a client or node is still
       // waiting.
       const canImprove = subject.workload.hasFinalOperations || wait !== undefined;
-      return (canImprove && ending.findings.length > 0) || undefined;
+      return isExchanging() || (canImprove && ending.findings.length > 0) || undefined;
     },
   };
   yield* runToCompletion(cluster);
+  if (isExchanging()) throw new MessageLoopError();
   const firstEnding = ending;
   const mayConverge = () =>
     subject.workload.hasFinalOperations &&

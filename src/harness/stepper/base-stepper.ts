@@ -108,6 +108,10 @@ export abstract class BaseStepper<M> {
     for (const node of this.#stoppedNodes) yield formatStep({ verb: 'restart', node });
     for (const node of this.nodeIds)
       if (this.isSetupHeld(node)) yield formatStep({ verb: 'setup', node });
+    yield* this.generateDeliverySteps();
+  }
+
+  protected *generateDeliverySteps(): Generator<string> {
     if (this.waiting.length > 0) yield 'deliver';
   }
 

@@ -59,7 +59,12 @@ export interface ScenarioTarget {
    * has state that its fingerprint doesn't cover, and may still be working when a turn ends.
    */
   hasHiddenState?: () => boolean;
+  /** Whether a run without faults lets time pass while nodes keep replying to each other. */
+  interruptsExchanges?: boolean;
 }
+
+/** With `interruptsExchanges`, the number of times that messages are answered before time passes. */
+const MAX_HOPS = 10;
 
 const MAX_NODES = 25;
 
@@ -314,7 +319,15 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   protected *deliverWaiting(): Turns {
-    yield* this.run('deliver');
+    yield* this.runAll(this.generateDeliverySteps());
+  }
+
+  protected override *generateDeliverySteps(): Generator<string> {
+    if (!this.subject.interruptsExchanges) return yield* super.generateDeliverySteps();
+    for (let hop = 0; hop < MAX_HOPS && this.waiting.length > 0; hop++) {
+      if (this.waiting.length > MAX_DELIVERIES / MAX_HOPS) throw new MessageLoopError();
+      yield 'deliver round';
+    }
   }
 
   /** Stops at each timer, so that a promise that it resolves continues before the next one fires. */
