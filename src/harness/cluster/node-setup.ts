@@ -56,14 +56,19 @@ export class NodeSetup {
   }
 
   /** Returns the request that is due, if any. The caller must deliver it. */
-  takeRequest(): Body | undefined {
+  takeRequest(msgId?: number): Body | undefined {
     const [request] = this.#requests;
     if (!request || this.violation || this.#connection.isWaitingFor(this.#node)) return undefined;
-    return this.#connection.request(this.#node, request, (reply, schemaViolation) => {
-      const violation = findSetupViolation(this.#node, request, reply!, schemaViolation);
-      if (violation) this.violation = withShortName(violation);
-      else this.#requests.shift();
-    });
+    return this.#connection.request(
+      this.#node,
+      request,
+      (reply, schemaViolation) => {
+        const violation = findSetupViolation(this.#node, request, reply!, schemaViolation);
+        if (violation) this.violation = withShortName(violation);
+        else this.#requests.shift();
+      },
+      msgId,
+    );
   }
 
   /** Handles a message from the node to `SETUP_CLIENT`. */

@@ -5,7 +5,7 @@ import { validateView } from '../cluster/simulated-node/validate-view.ts';
 import { createInitRequest } from '../cluster/node-setup.ts';
 import { getReplyTimeoutMs } from '../runner/worker.ts';
 import { parseScenario } from '../player/branches.ts';
-import { getScenarioOperations } from '../stepper/step.ts';
+import { getScenarioOperations, withNewClients } from '../stepper/step.ts';
 import { Stepper } from '../stepper/stepper.ts';
 import { createMachineTarget } from '../stepper/machine-target.ts';
 import { formatOperationText } from '../stepper/operation-text.ts';
@@ -65,7 +65,7 @@ export function prepareSearch(
   const { links, script } = bounds;
   const view = program.view && validateView(program.view);
   const [start = `start ${bounds.nodeCount}`, ...scriptSteps] = parseScenario(script ?? '');
-  const initialSteps = [start, ...scriptSteps];
+  const initialSteps = withNewClients([start, ...scriptSteps]);
   // There is only one path to the initial state, so live nodes check the invariants along it.
   const stepper = new Stepper(createMachineTarget(program, workload));
   let startupViolation: string | undefined;

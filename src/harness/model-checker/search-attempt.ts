@@ -5,6 +5,7 @@ import {
   findScenarioViolations,
   type ReplayedViolation,
   replayTrace,
+  simplifyClients,
 } from './counterexample/replay.ts';
 import { listChecks, listReductions } from './describe-search.ts';
 import type { PreparedSearch, SearchMode } from './prepare.ts';
@@ -299,7 +300,13 @@ export class SearchAttempt {
     { choices, steps }: Omit<Replay, 'violations'>,
     problem: string,
   ): Counterexample {
-    // On stubborn links, deliveries without effect don't count as steps.
-    return { problem, choices, steps, isShortest: this.#settings.bounds.links !== 'stubborn' };
+    const { program, workload, bounds } = this.#settings;
+    return {
+      problem,
+      choices: simplifyClients(createMachineTarget(program, workload, true), choices, problem),
+      steps,
+      // On stubborn links, deliveries without effect don't count as steps.
+      isShortest: bounds.links !== 'stubborn',
+    };
   }
 }

@@ -5,6 +5,7 @@ import {
   hasNodeMicrotasks,
 } from '../cluster/sandbox/async-sandbox.ts';
 import { MissingTargetError } from '../stepper/base-stepper.ts';
+import { withNewClients } from '../stepper/step.ts';
 import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
 import { awaitTurns, type Turns } from '../stepper/turns.ts';
 import { collectInvariantViolations, completeScenario, summarizeFinding } from './ending.ts';
@@ -36,7 +37,10 @@ export function checkScenario(
     const choices = skipMissing ? yield* selectPossibleSteps(subject, steps) : steps;
     const violations = yield* collectInvariantViolations(subject, choices);
     const { findings, replyFindings } = yield* completeScenario(subject, choices);
-    const isExcused = findings[0]?.type === 'endless wait' && canSettle?.(choices);
+    const isExcused =
+      findings[0]?.type === 'endless wait' &&
+      canSettle?.(choices) &&
+      (yield* waitsWithNewClients(subject, choices));
     const all = [...violations, ...(isExcused ? replyFindings : findings)];
     return [...new Set(all.map(summarizeFinding))];
   }
@@ -49,6 +53,12 @@ export function checkScenario(
   const result = [...(found ?? [MUST_AWAIT])];
   // oxlint-disable-next-line unicorn/no-thenable -- the result is meant to be awaited
   return Object.defineProperty(result, 'then', { value: then }) as never;
+}
+
+/** The model checker has only new clients, so it can't excuse a wait that a returning one causes. */
+function* waitsWithNewClients(subject: ScenarioTarget, choices: readonly string[]): Turns<boolean> {
+  const steps = yield* selectPossibleSteps(subject, withNewClients(choices));
+  return (yield* completeScenario(subject, steps)).wait !== undefined;
 }
 
 function* selectPossibleSteps(subject: ScenarioTarget, steps: readonly string[]): Turns<string[]> {

@@ -18,7 +18,8 @@ export type MessageVerb = 'deliver' | 'drop' | 'double';
  * One step of a scenario. Scenario files, URLs, and commands write each step as a line of text:
  *
  * - `start 5 line`: starts five nodes with a line topology. It must be the first step and can't be
- *   repeated.
+ *   repeated. With `start 5 new-clients`, each operation comes from a new client, as in the model
+ *   checker. Otherwise, a node's client is reused unless it is busy.
  * - `ask n0 broadcast 7`: sends a workload operation from a client to n0.
  * - `deliver n0 n1`, `drop n0 n1`, `double n0 n1`: delivers, drops, or duplicates all messages from
  *   n0 to n1. `deliver n0 n1 2` selects only the second message.
@@ -34,7 +35,7 @@ export type MessageVerb = 'deliver' | 'drop' | 'double';
  *   `restart n0 init-only` holds back the workload's setup request until `setup n0`.
  */
 export type ScenarioStep =
-  | { verb: 'start'; count: number; topology?: string | undefined }
+  | { verb: 'start'; count: number; topology?: string | undefined; hasNewClients?: boolean }
   | { verb: 'ask'; node: EndpointId; question: string }
   | { verb: MessageVerb; link?: LinkSelector; isRound?: boolean }
   | { verb: 'fire'; node: EndpointId; place?: number | undefined }
@@ -48,7 +49,9 @@ export type ScenarioStep =
 type StepArguments = Partial<
   Record<'count' | 'place' | 'ms', number> &
     Record<'topology' | 'node' | 'other' | 'question', string> &
-    Record<'isRound' | 'isEmpty' | 'isInitOnly' | 'isForever', boolean> & { link: LinkSelector }
+    Record<'hasNewClients' | 'isRound' | 'isEmpty' | 'isInitOnly' | 'isForever', boolean> & {
+      link: LinkSelector;
+    }
 >;
 
 const VERB_LIST = 'start, ask, deliver, drop, double, fire, pass, cut, heal, kill, restart, setup';
@@ -63,8 +66,15 @@ export function parseStep(line: string): ScenarioStep {
   const [node = '', other, third] = words;
   const parsePosition = (word?: string) => (word === undefined ? undefined : Number(word));
   switch (verb) {
-    case 'start':
-      return { verb, count: Number(node), topology: other };
+    case 'start': {
+      const topology = other === 'new-clients' ? undefined : other;
+      return {
+        verb,
+        count: Number(node),
+        topology,
+        ...(words.includes('new-clients') && { hasNewClients: true }),
+      };
+    }
     case 'ask':
       return { verb, node, question: words.slice(1).join(' ') };
     case 'deliver':
@@ -102,6 +112,7 @@ export function formatStep({ verb, ...parts }: ScenarioStep): string {
   const {
     count,
     topology,
+    hasNewClients,
     isRound,
     link,
     node,
@@ -117,6 +128,7 @@ export function formatStep({ verb, ...parts }: ScenarioStep): string {
   const words = [
     count,
     topology,
+    hasNewClients && 'new-clients',
     isRound && 'round',
     src,
     dest,
@@ -136,6 +148,13 @@ export function formatStep({ verb, ...parts }: ScenarioStep): string {
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+/** Returns a scenario whose `start` step has or lacks `new-clients`. */
+export function withNewClients(choices: readonly string[], hasNewClients = true): string[] {
+  const step = parseStep(choices[0]!);
+  const start = step.verb === 'start' ? formatStep({ ...step, hasNewClients }) : choices[0]!;
+  return [start, ...choices.slice(1)];
 }
 
 /** Returns the client operations of a scenario's `ask` steps, as text. */

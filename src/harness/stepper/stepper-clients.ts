@@ -10,8 +10,8 @@ import type { Operation, Workload } from '../workloads/workload.ts';
 import { formatOperationText } from './operation-text.ts';
 
 /**
- * Returns the ID of the client that performs an operation. Each operation has its own client. The
- * model checker uses the same IDs, so that nodes receive the same requests when a trace is replayed.
+ * Returns the ID of the client that performs an operation in the model checker, and in a scenario
+ * with `new-clients`. Nodes therefore receive the same requests when a trace is replayed.
  *
  * @param earlierOperations The number of operations that were invoked before this one.
  */
@@ -35,6 +35,12 @@ interface ClientsOptions {
 /** The clients of a `Stepper`. Requests and replies are delivered immediately, without a step. */
 export class StepperClients {
   readonly history: HistoryEvent[] = [];
+  /**
+   * Whether each operation has its own client, whose message IDs begin at 1. Otherwise, each worker
+   * is one client, and one counter numbers all requests. Saved scenarios depend on both rules.
+   */
+  hasNewClients = false;
+  #requestCount = 0;
   readonly #options: ClientsOptions;
   /** The malformed replies, failed setup requests, and messages to unknown destinations. */
   readonly violations: Finding[] = [];
@@ -106,13 +112,11 @@ export class StepperClients {
    * busy, uses a new worker.
    */
   perform(node: EndpointId, operation: Operation, isFinal: boolean, done = () => {}): void {
-    const connection = new ClientConnection(getClientId(this.#connections.size), this.#checkReply);
-    this.#connections.set(connection.id, connection);
     const previous = this.#clientsByNode.get(node);
-    const client =
-      previous && !previous.worker.busy ? previous : this.#createClient(node, connection);
+    const client = previous && !previous.worker.busy ? previous : this.#createClient(node);
     this.#clientsByNode.set(node, client);
-    client.connection = connection;
+    if (this.hasNewClients && client === previous)
+      client.connection = this.#connect(this.#connections.size);
     client.question = formatOperationText(this.#options.workload, operation);
     client.worker.perform(operation, isFinal, done);
   }
@@ -133,13 +137,32 @@ export class StepperClients {
     return getReplyValidator(this.#options.workload.replies);
   }
 
-  #continueSetup(node: EndpointId): void {
-    const request = this.#setups.get(node)?.takeRequest();
-    if (request) this.#options.ask(SETUP_CLIENT, node, request);
+  /** The ID of the next request, or `undefined` if each client numbers its own. */
+  get #nextMsgId(): number | undefined {
+    return this.hasNewClients ? undefined : this.#requestCount + 1;
   }
 
-  #createClient(node: EndpointId, firstConnection: ClientConnection): NodeClient {
-    const { workload, ask, onAnswer } = this.#options;
+  #send(client: EndpointId, node: EndpointId, request: Body): void {
+    this.#requestCount++;
+    this.#options.ask(client, node, request);
+  }
+
+  #continueSetup(node: EndpointId): void {
+    const request = this.#setups.get(node)?.takeRequest(this.#nextMsgId);
+    if (request) this.#send(SETUP_CLIENT, node, request);
+  }
+
+  #connect(index: number): ClientConnection {
+    const connection = new ClientConnection(getClientId(index), this.#checkReply);
+    this.#connections.set(connection.id, connection);
+    return connection;
+  }
+
+  #createClient(node: EndpointId): NodeClient {
+    const { workload, onAnswer } = this.#options;
+    const firstConnection = this.#connect(
+      this.hasNewClients ? this.#connections.size : this.#nodes.length,
+    );
     const allocateProcess = () => this.#nodes.push(node) - 1;
     const worker = new Worker({
       process: allocateProcess(),
@@ -155,12 +178,17 @@ export class StepperClients {
           const { connection } = client;
           const pending = { node };
           this.#pendingRequests = [...this.#pendingRequests, pending];
-          const request = connection.request(node, body, (reply, violation) => {
-            this.#pendingRequests = this.#pendingRequests.filter((other) => other !== pending);
-            onAnswer(node, client.question, reply!);
-            settle(reply, violation);
-          });
-          ask(connection.id, node, request);
+          const request = connection.request(
+            node,
+            body,
+            (reply, violation) => {
+              this.#pendingRequests = this.#pendingRequests.filter((other) => other !== pending);
+              onAnswer(node, client.question, reply!);
+              settle(reply, violation);
+            },
+            this.#nextMsgId,
+          );
+          this.#send(connection.id, node, request);
         },
         disconnect: () => {},
       }),

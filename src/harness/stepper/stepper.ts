@@ -150,8 +150,10 @@ export class Stepper extends BaseStepper<StepperMessage> {
     this.effects = [];
     this.#turnViolation = undefined;
     try {
-      if (step.verb === 'start') yield* this.#start(step.count, step.topology);
-      else if (step.verb === 'deliver' && !step.link && !step.isRound) {
+      if (step.verb === 'start') {
+        this.clients.hasNewClients = step.hasNewClients ?? false;
+        yield* this.#start(step.count, step.topology);
+      } else if (step.verb === 'deliver' && !step.link && !step.isRound) {
         if (!(yield* this.#deliverUntilQuiet())) throw new MessageLoopError();
       } else yield* this.#runTurns(() => this.applyStep(step));
     } catch (error) {

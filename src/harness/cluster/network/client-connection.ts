@@ -40,9 +40,15 @@ export class ClientConnection {
     this.#warn = warn;
   }
 
-  /** Registers a request, and returns the body to send. */
-  request(dest: EndpointId, body: Body, settle: ClientReplyCallback): Body & { msg_id: number } {
-    const bodyWithId = { ...body, msg_id: ++this.#lastMsgId };
+  /** Registers a request, and returns the body to send. `msgId` must exceed the earlier IDs. */
+  request(
+    dest: EndpointId,
+    body: Body,
+    settle: ClientReplyCallback,
+    msgId = this.#lastMsgId + 1,
+  ): Body & { msg_id: number } {
+    this.#lastMsgId = msgId;
+    const bodyWithId = { ...body, msg_id: msgId };
     this.#pendingRequests.set(bodyWithId.msg_id, { dest, body: bodyWithId, settle });
     return bodyWithId;
   }

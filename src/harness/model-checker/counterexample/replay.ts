@@ -1,6 +1,6 @@
 import { SIMULATION_EPOCH_MS } from '../../cluster/time/clock.ts';
 import type { Finding } from '../../checkers/finding.ts';
-import { type ScenarioStep, formatStep, parseStep } from '../../stepper/step.ts';
+import { type ScenarioStep, formatStep, parseStep, withNewClients } from '../../stepper/step.ts';
 import { MessageLoopError, type NodeStep, RESTART_MS } from '../../stepper/base-stepper.ts';
 import { Stepper, type ScenarioTarget, type StepperMessage } from '../../stepper/stepper.ts';
 import type { StepperNode } from '../../stepper/stepper-node.ts';
@@ -12,6 +12,7 @@ import {
 } from '../../player/ending.ts';
 import { formatMessageStep, findMatchingMessage } from '../../player/next-step.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import type { TransitionFunction } from '../model/transition-function.ts';
 import type { TraceStep } from '../model/node-transition.ts';
@@ -217,6 +218,23 @@ export function findScenarioViolations(
     violations.push({ kind: 'loop', text: error.message, isDefinite: true });
   }
   return violations;
+}
+
+/** Removes `new-clients` from a counterexample that shows the same problem without it. */
+export function simplifyClients(
+  subject: ScenarioTarget,
+  choices: readonly string[],
+  problem: string,
+): readonly string[] {
+  const plain = withNewClients(choices, false);
+  try {
+    return findScenarioViolations(subject, plain).some(({ text }) => text === problem)
+      ? plain
+      : choices;
+  } catch (error) {
+    if (error instanceof UsageError) return choices; // Other clients made a step impossible.
+    throw error;
+  }
 }
 
 /** Converts a model checker event for one node to a scenario step. */
