@@ -18,7 +18,8 @@ import type { StateSearch } from './search/state-search.ts';
 
 type Counterexample = Required<
   Pick<ModelCheckResult, 'problem' | 'choices' | 'steps' | 'isShortest'>
->;
+> &
+  Pick<ModelCheckResult, 'explanation'>;
 
 /** The trace to a state, and what live nodes did when they followed it. */
 interface Replay {
@@ -84,7 +85,10 @@ export class SearchAttempt {
     if (startupViolation !== undefined) {
       const replay = { choices: initialSteps, steps: 0 };
       return {
-        result: this.createResult('problem', this.#toCounterexample(replay, startupViolation)),
+        result: this.createResult(
+          'problem',
+          this.#toCounterexample(replay, { text: startupViolation }),
+        ),
       };
     }
     for (let state = 0, nextValidation = FIRST_VALIDATION; ; state++) {
@@ -215,7 +219,7 @@ export class SearchAttempt {
       if (!violation.isDefinite && inSearch !== 'stuck' && afterReplay !== 'stuck')
         return { doubt: `${violation.text}, but no state repeats, so the wait may still end` };
     }
-    return { counterexample: this.#toCounterexample(replay, violation.text) };
+    return { counterexample: this.#toCounterexample(replay, violation) };
   }
 
   createResult(
@@ -263,7 +267,7 @@ export class SearchAttempt {
       ({ kind }) => kind === suspected.kind || (kind === 'loop' && suspected.kind === 'history'),
     );
     const shown = matches?.find(({ text }) => text === suspected.text) ?? matches?.[0];
-    return shown && this.#toCounterexample(replay!, shown.text);
+    return shown && this.#toCounterexample(replay!, shown);
   }
 
   /**
@@ -298,11 +302,12 @@ export class SearchAttempt {
 
   #toCounterexample(
     { choices, steps }: Omit<Replay, 'violations'>,
-    problem: string,
+    { text: problem, explanation }: Pick<ReplayedViolation, 'text' | 'explanation'>,
   ): Counterexample {
     const { program, workload, bounds } = this.#settings;
     return {
       problem,
+      explanation,
       choices: simplifyClients(createMachineTarget(program, workload, true), choices, problem),
       steps,
       // On stubborn links, deliveries without effect don't count as steps.

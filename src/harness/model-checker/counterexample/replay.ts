@@ -181,6 +181,8 @@ class MessageMatcher {
 export interface ReplayedViolation extends Violation {
   /** `false` for a wait that neither repeats a state nor outlasts a client's timeout. */
   isDefinite: boolean;
+  /** A sentence that describes the violation, if `text` is only the type of a finding. */
+  explanation?: string | undefined;
 }
 
 const KINDS_BY_FINDING_TYPE: Record<string, Violation['kind']> = {
@@ -204,7 +206,8 @@ export function findScenarioViolations(
     const kind = KINDS_BY_FINDING_TYPE[finding.type] ?? 'history';
     const reason = finding.type === 'stopped' ? finding.evidence[0]?.why?.[0] : undefined;
     const text = reason ?? summarizeFinding(finding);
-    return { kind, text, isDefinite: kind !== 'wait' || isProvenWait };
+    const explanation = text === finding.type ? (finding.sentence ?? finding.problem) : undefined;
+    return { kind, text, explanation, isDefinite: kind !== 'wait' || isProvenWait };
   };
   const violations: ReplayedViolation[] = [];
   try {
