@@ -26,7 +26,8 @@ it.each(cases)('verify rejects a node only if it $bug (seed $seed)', async ({ se
   const workload = 'broadcast';
 
   const passesSimulation = async (node: AnyStateMachine) => {
-    const options = { nodeCount: 2, concurrency: 8, timeLimit: 2, quietTime: 1, seed };
+    const quietTime = 1 + design.gossipMs / 1000;
+    const options = { nodeCount: 2, concurrency: 8, timeLimit: 2, quietTime, seed };
     return (await simulate({ ...options, node, workload, strict: true })).valid === true;
   };
   expect([await passesSimulation(correct), await passesSimulation(buggy)]).toEqual([true, false]);

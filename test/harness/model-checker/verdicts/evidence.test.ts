@@ -7,6 +7,7 @@ import {
   reply,
   replyTo,
   request,
+  RpcError,
   type View,
 } from 'maelstate';
 import { type AnyStateMachine, assign, emit, setup } from 'xstate';
@@ -19,6 +20,9 @@ import { modelCheckMachine } from '../model-check-machine.ts';
 const protocol = defineProtocol({
   echo: request({ echo: Json }, { echo: Json }),
   generate: request({}, { id: Json }),
+  read: request({ key: Json }, { value: Json }),
+  write: request({ key: Json, value: Json }),
+  cas: request({ key: Json, from: Json, to: Json }),
   ping: message(),
   pong: message(),
 });
@@ -51,6 +55,44 @@ it('verify returns UNKNOWN with a reason if no operation ever succeeds', async (
     reason: 'no client operation succeeded in any execution',
   });
   expect(result.problem).toBeUndefined();
+});
+
+it.each([
+  ['write 0 1', 11, 'no write succeeded in any execution'],
+  ['cas 0 1 2', 11, 'no write succeeded in any execution'],
+  ['cas 0 1 2', 20, undefined],
+])(
+  'verify needs a successful write unless its condition is unmet: %s, error %i',
+  async (write, code, doubt) => {
+    const reject = { actions: reply(() => new RpcError(code, 'no')) };
+    const read = { actions: reply(() => ({ value: null })) };
+    const node = createMachine({ on: { read, write: reject, cas: reject } });
+    const result = await modelCheckMachine(node, 'lin-kv', {
+      nodeCount: 1,
+      operations: [write, 'read 0'],
+    });
+    expect([result.end, result.doubt]).toEqual([doubt ? 'doubtful' : 'complete', doubt]);
+  },
+);
+
+it('a goal is not reached while settled returns undefined', async () => {
+  const view: View<any> = {
+    node: () => ({}),
+    settled: (nodes) => nodes.find(({ isLeader }) => isLeader) as never,
+  };
+  const { problem } = await modelCheckMachine(echoNode, 'echo', oneRequest, view);
+  expect(problem).toContain('remains unsettled');
+  expect(await play({ node: echoNode, view, workload: 'echo', choices: 'start 1' })).toEqual([
+    problem,
+  ]);
+});
+
+it('verify explains a violation that has only a type', async () => {
+  const node = createMachine({ on: { echo: { actions: reply(() => new RpcError(11, 'no')) } } });
+  expect(await modelCheckMachine(node, 'echo', oneRequest)).toMatchObject({
+    problem: 'refused',
+    explanation: 'A node replied with an error.',
+  });
 });
 
 it('verify returns UNKNOWN for a waiting node whose state never repeats', async () => {
@@ -119,6 +161,34 @@ it('a replay uses the client IDs and message IDs of the search', async () => {
   });
   const result = await modelCheckMachine(node, 'echo', { nodeCount: 1 });
   expect(result.problem).toContain('clients are waiting for n0');
+  expect(result.choices![0]).toBe('start 1 new-clients');
+  expect(await play({ node, workload: 'echo', choices: result.choices!.join('\n') })).toEqual([
+    result.problem,
+  ]);
+});
+
+it('a plain scenario reuses the client of a node, and numbers all requests with one counter', async () => {
+  const seen: string[] = [];
+  const record = ({ event }: any) => void seen.push(`${event.src} ${event.body.msg_id}`);
+  const node = createMachine({ on: { echo: { actions: [record, answer] } } });
+  await play({
+    node,
+    workload: 'echo',
+    choices: 'start 2\nask n1 echo 1\nask n0 echo 2\nask n1 echo 3',
+  });
+  expect([...new Set(seen)]).toEqual(['c1 3', 'c2 4', 'c1 5']);
+});
+
+it('play reports an endless wait that needs a returning client', async () => {
+  const isKnown = ({ context, event }: any) => context.request?.src === event.src;
+  const node = createMachine({
+    initial: 'on',
+    states: { on: { after: { 100: { target: 'on', reenter: true } } } },
+    on: { echo: [{ guard: isKnown, actions: () => {} }, { actions: [hold, answer] }] },
+  });
+  expect(
+    await play({ node, workload: 'echo', choices: 'start 1\nask n0 echo 1\nask n0 echo 2' }),
+  ).toEqual([expect.stringContaining('clients wait for n0')]);
 });
 
 it('a bug that needs a long outage replays for a node that reads only its incarnation', async () => {

@@ -11,9 +11,15 @@ export interface Design {
   delayMs: number;
   /** Whether the node replies to `topology` only on its next tick. */
   defersSetup: boolean;
+  /** The interval of gossip, which has its own timer if it is slower than the tick. */
+  gossipMs: number;
+  /** Whether a read omits recent values, which it finds by the clock and without a timer. */
+  hidesNewValues: boolean;
   updatesInPlace: boolean;
   view: 'none' | 'waits: false' | 'invariant';
 }
+
+const TICK_MS = 200;
 
 /** Each bug, with the part of the design that it needs. All show without faults. */
 export const bugs = {
@@ -27,6 +33,14 @@ export const bugs = {
   'ignores reads': {},
   'answers reads after the timeout': { readDelay: 'timer' },
   'waits for a time that never comes': { readDelay: 'clock' },
+  'sends to a node that does not exist': {},
+  'never reveals values': {
+    replication: 'gossip',
+    readDelay: 'nothing',
+    gossipMs: TICK_MS,
+    hidesNewValues: true,
+  },
+  'omits its slow gossip': { replication: 'gossip', gossipMs: 30_000 },
   'reverts values in place': { updatesInPlace: true, view: 'invariant' },
 } satisfies Record<string, Partial<Design>>;
 
@@ -40,6 +54,8 @@ export function generateDesign(random: Random, bug: Bug): Design {
     defersSetup: random.pick([false, false, true]),
     updatesInPlace: random.pick([false, true]),
     view: random.pick(['none', 'waits: false', 'invariant'] as const),
+    gossipMs: random.pick([TICK_MS, TICK_MS, 30_000]),
+    hidesNewValues: random.pick([false, false, true]),
     ...bugs[bug],
   };
 }
@@ -47,6 +63,8 @@ export function generateDesign(random: Random, bug: Bug): Design {
 interface Context {
   peer: string;
   values: number[];
+  /** When each hidden value becomes visible. */
+  visibleAt: Record<number, number>;
   /** The deferred `topology` requests. */
   setups: any[];
   /** The reads that wait for the clock. */
@@ -74,6 +92,13 @@ const handle = (handler: Handler) => ({
   }),
 });
 
+const repeat = (ms: number, handler: Handler) => ({
+  initial: 'waiting',
+  states: {
+    waiting: { after: { [ms]: { target: 'waiting', reenter: true, ...handle(handler) } } },
+  },
+});
+
 const send = (enqueue: any, dest: string, body: object) =>
   enqueue.emit({ type: 'send', dest, body });
 
@@ -82,14 +107,24 @@ const ask: Handler = ({ peer }, enqueue, read) =>
 
 /** Creates a node for a cluster of two. */
 export function createNode(design: Design, bug?: Bug): AnyStateMachine {
-  const { replication, readDelay, defersSetup, updatesInPlace } = design;
+  const { replication, readDelay, defersSetup, updatesInPlace, gossipMs } = design;
+  const hidesNewValues = design.hidesNewValues && replication === 'gossip';
+  const hiddenMs = bug === 'never reveals values' ? 1e12 : 700;
   const delayMs = bug === 'answers reads after the timeout' ? 6000 : design.delayMs;
   const add = (node: Context, values: number[]) => {
     if (!updatesInPlace) node.values = [...node.values];
     for (const value of values) if (!node.values.includes(value)) node.values.push(value);
+    for (const value of hidesNewValues ? values : [])
+      node.visibleAt = { [value]: Date.now() + hiddenMs, ...node.visibleAt };
   };
-  const answer: Handler = (node, enqueue, read) =>
-    enqueue.emit(responseTo(read, { messages: [...node.values] } as never));
+  const answer: Handler = ({ values, visibleAt }, enqueue, read) => {
+    const messages = values.filter((value) => !hidesNewValues || visibleAt[value]! <= Date.now());
+    enqueue.emit(responseTo(read, { messages } as never));
+  };
+  const gossip: Handler = ({ peer, values }, enqueue) => {
+    if (replication === 'gossip' && values.length > 0 && bug !== 'omits its slow gossip')
+      send(enqueue, peer, { type: 'share', values: [...values], client: '', id: 0 });
+  };
   const serve: Handler = (node, enqueue, read) => {
     if (replication === 'gossip') return answer(node, enqueue, read);
     node.collecting = [...node.collecting, read];
@@ -102,8 +137,7 @@ export function createNode(design: Design, bug?: Bug): AnyStateMachine {
     const due = node.held.filter(({ until }) => Date.now() >= until);
     node.held = node.held.filter((entry) => !due.includes(entry));
     for (const { read } of due) serve(node, enqueue, read);
-    if (replication === 'gossip' && node.values.length > 0)
-      send(enqueue, node.peer, { type: 'share', values: [...node.values], client: '', id: 0 });
+    if (gossipMs === TICK_MS) gossip(node, enqueue, undefined);
   };
   const on = {
     topology: handle((node, enqueue, event) => {
@@ -114,6 +148,7 @@ export function createNode(design: Design, bug?: Bug): AnyStateMachine {
     }),
     broadcast: handle((node, enqueue, { src, body }) => {
       if (bug !== 'forgets values') add(node, [body.message]);
+      if (bug === 'sends to a node that does not exist') send(enqueue, 'n2', { type: 'ask' });
       if (bug === 'reverts values in place') enqueue.raise({ type: 'revert' }, { delay: 10 });
       send(enqueue, src, {
         type: bug === 'acknowledges with the wrong type' ? 'ok' : 'broadcast_ok',
@@ -146,12 +181,16 @@ export function createNode(design: Design, bug?: Bug): AnyStateMachine {
     context: ({ input }: any): Context => ({
       peer: input.nodeId === 'n0' ? 'n1' : 'n0',
       values: [],
+      visibleAt: {},
       setups: [],
       held: [],
       collecting: [],
     }),
-    initial: 'running',
-    states: { running: { after: { 200: { target: 'running', reenter: true, ...handle(tick) } } } },
+    type: 'parallel',
+    states: {
+      tick: repeat(TICK_MS, tick),
+      ...(gossipMs > TICK_MS && { gossip: repeat(gossipMs, gossip) }),
+    },
     on,
   } as never) as unknown as AnyStateMachine;
 }
