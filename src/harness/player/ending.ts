@@ -131,22 +131,24 @@ function* runWithoutFaults(
   let ending!: ScenarioEnding;
   let hasSettled = false;
   let hasRepeated = false;
+  let firesOldestTimers = false;
   let elapsedMs = 0;
   const isExchanging = () => subject.interruptsExchanges && stepper.waiting.length > 0;
-  let runRound = function* (): Turns<boolean> {
+  function* runRound(): Turns<boolean> {
+    if (firesOldestTimers) return yield* stepper.runOldestTimers();
     yield* stepper.runAll(stepper.generateRecoverySteps());
     elapsedMs += stepper.roundMs;
     const hasFailed = yield* stepper.runRound();
     hasSettled ||= stepper.unsettled === undefined;
     return hasFailed;
-  };
+  }
   const cluster: CompletableCluster<true> = {
     get state() {
       // Equal fingerprints don't prove a cycle if a node has hidden state or has read its clock.
       if (subject.hasHiddenState?.()) return stepper.choices.length;
       return `${stepper.nodes.map(({ clockReads }) => clockReads).join()} ${stepper.fingerprint}`;
     },
-    runRound: () => runRound(),
+    runRound,
     *ask(isRepeating) {
       hasRepeated = isRepeating;
       const description = hasSettled ? undefined : stepper.unsettled;
@@ -169,14 +171,14 @@ function* runWithoutFaults(
     ending.findings === ending.replyFindings &&
     stepper.clients.violations.length === 0;
   // The result of a read can depend on the clock even if the state no longer changes.
-  if (mayConverge() && ending.readsClock && elapsedMs < QUIET_TIME_MS) {
-    for (let hasFailed = false; !hasFailed && elapsedMs < QUIET_TIME_MS;)
-      hasFailed = yield* runRound();
+  const isEarly = () => elapsedMs < QUIET_TIME_MS;
+  if (mayConverge() && ending.readsClock && isEarly()) {
+    while (isEarly() && !stepper.hasFailed) yield* runRound();
     yield* cluster.ask(hasRepeated);
   }
   // The rounds may have ended before a slow timer, such as periodic repair, had its turn.
   if (mayConverge() && !hasRepeated && hasUnequalTimers(stepper)) {
-    runRound = () => stepper.runOldestTimers();
+    firesOldestTimers = true;
     yield* runToCompletion(cluster);
   }
   return ending.findings.length === 0 ? ending : firstEnding;

@@ -64,7 +64,7 @@ export interface ScenarioTarget {
 }
 
 /** With `interruptsExchanges`, the number of times that messages are answered before time passes. */
-const MAX_HOPS = 10;
+const MAX_EXCHANGE_HOPS = 10;
 
 const MAX_NODES = 25;
 
@@ -326,8 +326,8 @@ export class Stepper extends BaseStepper<StepperMessage> {
 
   protected override *generateDeliverySteps(): Generator<string> {
     if (!this.subject.interruptsExchanges) return yield* super.generateDeliverySteps();
-    for (let hop = 0; hop < MAX_HOPS && this.waiting.length > 0; hop++) {
-      if (this.waiting.length > MAX_DELIVERIES / MAX_HOPS) throw new MessageLoopError();
+    for (let hop = 0; hop < MAX_EXCHANGE_HOPS && this.waiting.length > 0; hop++) {
+      if (this.waiting.length > MAX_DELIVERIES / MAX_EXCHANGE_HOPS) throw new MessageLoopError();
       yield 'deliver round';
     }
   }

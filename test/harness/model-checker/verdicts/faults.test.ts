@@ -100,7 +100,7 @@ it('verify checks invariants between init and topology after a restart', async (
 
 it('a regression test drops only one message if the fix sends two', async () => {
   const fixed = createNode({ broadcast: { actions: [store, gossip, gossip, reply()] } });
-  await checkFix(createNode({}), fixed, { drops: 1 });
+  expect(await checkFix(createNode({}), fixed, { drops: 1 })).toContain('drop n0 n1 1');
 });
 
 it('a regression test waits for a slow timer, but not for one that is always reset', async () => {
@@ -116,10 +116,8 @@ it('a regression test waits for a slow timer, but not for one that is always res
     initial: 'tick',
     states: { tick },
   };
-  await checkFix(createNode({}, { initial: 'round', states: { round } }), fixed, {
-    drops: 1,
-    timers: 1,
-  });
+  const buggy = createNode({}, { initial: 'round', states: { round } });
+  expect(await checkFix(buggy, fixed, { drops: 1, timers: 1 })).toContain('drop n0 n1 1');
 });
 
 it('a regression test lets a timer end immediate retries, and rejects endless ones', async () => {
