@@ -40,7 +40,7 @@ export const bugs = {
     gossipMs: TICK_MS,
     hidesNewValues: true,
   },
-  'omits its slow gossip': { replication: 'gossip', gossipMs: 30_000 },
+  'omits its slow gossip': { replication: 'gossip', gossipMs: 60_000 },
   'reverts values in place': { updatesInPlace: true, view: 'invariant' },
 } satisfies Record<string, Partial<Design>>;
 
@@ -54,7 +54,7 @@ export function generateDesign(random: Random, bug: Bug): Design {
     defersSetup: random.pick([false, false, true]),
     updatesInPlace: random.pick([false, true]),
     view: random.pick(['none', 'waits: false', 'invariant'] as const),
-    gossipMs: random.pick([TICK_MS, TICK_MS, 30_000]),
+    gossipMs: random.pick([TICK_MS, TICK_MS, 60_000]),
     hidesNewValues: random.pick([false, false, true]),
     ...bugs[bug],
   };
@@ -113,9 +113,11 @@ export function createNode(design: Design, bug?: Bug): AnyStateMachine {
   const delayMs = bug === 'answers reads after the timeout' ? 6000 : design.delayMs;
   const add = (node: Context, values: number[]) => {
     if (!updatesInPlace) node.values = [...node.values];
-    for (const value of values) if (!node.values.includes(value)) node.values.push(value);
-    for (const value of hidesNewValues ? values : [])
-      node.visibleAt = { [value]: Date.now() + hiddenMs, ...node.visibleAt };
+    for (const value of values) {
+      if (node.values.includes(value)) continue;
+      node.values.push(value);
+      if (hidesNewValues) node.visibleAt = { ...node.visibleAt, [value]: Date.now() + hiddenMs };
+    }
   };
   const answer: Handler = ({ values, visibleAt }, enqueue, read) => {
     const messages = values.filter((value) => !hidesNewValues || visibleAt[value]! <= Date.now());
