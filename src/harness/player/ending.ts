@@ -167,8 +167,8 @@ function* runWithoutFaults(
   const firstEnding = ending;
   const mayConverge = () =>
     subject.workload.hasFinalOperations &&
-    ending.findings.length > 0 &&
-    ending.findings === ending.replyFindings &&
+    ending.replyFindings.length > 0 &&
+    !stepper.hasFailed &&
     stepper.clients.violations.length === 0;
   // The result of a read can depend on the clock even if the state no longer changes.
   const isEarly = () => elapsedMs < QUIET_TIME_MS;
@@ -181,7 +181,10 @@ function* runWithoutFaults(
     firesOldestTimers = true;
     yield* runToCompletion(cluster);
   }
-  return ending.findings.length === 0 ? ending : firstEnding;
+  if (ending.findings.length === 0) return ending;
+  // A wait may remain although the values have arrived.
+  const hasConverged = firstEnding.wait && ending.replyFindings.length === 0 && !stepper.hasFailed;
+  return hasConverged ? { ...firstEnding, replyFindings: [] } : firstEnding;
 }
 
 function hasUnequalTimers({ nodes }: Stepper): boolean {
