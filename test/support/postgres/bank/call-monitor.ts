@@ -20,9 +20,13 @@ export class CallMonitor {
   }
 
   /** Waits until further calls start, which shows that no permit has leaked. */
-  async expectProgress(): Promise<void> {
+  async expectProgress(timeoutMs?: number): Promise<void> {
     const since = Date.now();
-    await waitUntil('calls use the whole limit', () => this.#listLoads(since).includes(LIMIT));
+    await waitUntil(
+      'calls use the whole limit',
+      () => this.#listLoads(since).includes(LIMIT),
+      timeoutMs,
+    );
   }
 
   /** Waits until as many calls have started as there are callers. */
