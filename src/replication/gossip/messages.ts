@@ -1,7 +1,13 @@
-import { type EventOf, Json, message, type Protocol, recordOf, Type } from 'maelstate';
+import { type EventOf, type Json, message, type Protocol, recordOf, Type } from 'maelstate';
 
 const Count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
 const Origin = Type.String({ pattern: ':\\d+$' });
+
+/**
+ * A value that another node has already accepted. Stored logs can hold numbers that the `Json` schema
+ * rejects, and rejecting them here would stop replication.
+ */
+const StoredValue = Type.Unsafe<Json>(Type.Unknown());
 
 /** The schemas of the messages that gossip nodes exchange. */
 export const gossipMessages = {
@@ -14,7 +20,7 @@ export const gossipMessages = {
     ack: Count,
     /** Log entries that the sender believes the receiver is missing. */
     news: Type.Optional(
-      Type.Array(Type.Object({ origin: Origin, upTo: Count, values: Type.Array(Json) })),
+      Type.Array(Type.Object({ origin: Origin, upTo: Count, values: Type.Array(StoredValue) })),
     ),
     /** The sender's version vector: its number of entries from each origin. */
     has: Type.Optional(recordOf(Count)),
