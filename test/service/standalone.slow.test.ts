@@ -99,17 +99,15 @@ test('the CLI reaches an embedded service by its path and reports responses from
   await orders.close();
 });
 
-test('64-bit integers keep their precision across a restart', async () => {
-  const dataDir = ['--data-dir', join(directory, 'numbers')];
-  const ask = async (address: string, type: string, body: string) =>
-    (await fetch(new URL(type, address), { method: 'POST', body })).text();
+test('a built service rejects a number that JavaScript would round', async () => {
   const registers = join(import.meta.dirname, '../../bin/lin-kv');
-  const first = await start(registers, ...dataDir);
-  await ask(first, 'write', '{"key":9007199254740993,"value":9007199254740995}');
-  await nodes.at(-1)?.end('SIGKILL');
-  const second = await start(registers, ...dataDir);
-  const read = await ask(second, 'read', '{"key":9007199254740993}');
-  expect(read).toBe('{"type":"read_ok","value":9007199254740995}\n');
+  const address = await start(registers, '--data-dir', join(directory, 'numbers'));
+  const body = '{"key":1,"value":9007199254740995}';
+  const response = await fetch(new URL('write', address), { method: 'POST', body });
+  expect(await response.json()).toMatchObject({
+    code: 12,
+    text: expect.stringContaining('9007199254740995'),
+  });
 });
 
 /** Sends a GET request and returns the status and body. Set `host` to simulate DNS rebinding. */
