@@ -4,7 +4,7 @@ import type { PreparedSearch } from './prepare.ts';
 import type { CheckerSettings } from './result.ts';
 import { MAX_IDENTICAL_MESSAGES } from './search/network-model.ts';
 
-/** What the search itself knows about its reductions. */
+/** The reductions that the search has applied. */
 interface SearchFacts {
   hasRemovedMessages: boolean;
   hasMergedStates: boolean;

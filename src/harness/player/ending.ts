@@ -196,7 +196,7 @@ function hasUnequalTimers({ nodes }: Stepper): boolean {
  *
  * @param run The steps to replay.
  * @param prefixLength The number of leading steps to omit from the returned steps.
- * @param wait What kept the cluster from ever becoming stable, if anything did.
+ * @param wait The wait that kept the cluster from becoming stable, if any.
  */
 function* runFinalOperations(
   subject: ScenarioTarget,

@@ -34,7 +34,7 @@ const FORWARD_TIMEOUT_MS = 2000;
 /** Number of forwarded message IDs to retain for duplicate detection. */
 const MAX_FORWARDED_IDS = 10_000;
 
-/** What the handler of one shard needs to cooperate with the other shards. */
+/** The services through which the handler of one shard cooperates with the other shards. */
 export interface ShardContext {
   index: number;
   /** Serves a command for an actor of any shard. */

@@ -2,7 +2,7 @@ import { Check } from 'typebox/schema';
 import type { Body } from '../../node/wire/message.ts';
 import { actorProtocol } from './actor-requests.ts';
 
-/** Who an input is meant for. Users need access to an actor's ID, and all others service-wide access. */
+/** The intended caller of an input. A user needs access to an actor's ID. Other callers need service-wide access. */
 type Audience = 'user' | 'operator' | 'peer' | 'test';
 
 type Specs = typeof actorProtocol.specs;

@@ -4,7 +4,7 @@ import type { Tables } from './tables/schema.ts';
 
 /*
  * Emitted events and intermediate states exist only in the owner's memory. Before an owner releases
- * its lease, it leaves those that watchers may still need as a message to the lease's next owner.
+ * its lease, it leaves the changes that watchers may still need as a message to the lease's next owner.
  * `Mailbox` deletes the message if no owner takes it. If either statement fails, watchers see a gap.
  */
 

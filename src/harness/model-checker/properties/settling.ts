@@ -8,7 +8,7 @@ import { ModelStepper } from './model-stepper.ts';
 
 /*
  * Decides whether a cluster can become stable when it continues without faults and without bounds.
- * One schedule that succeeds proves it. One that fails proves nothing, because timers that fire in
+ * A successful schedule proves it. A failed schedule proves nothing, because timers that fire in
  * lockstep keep some correct protocols, such as leader election, from making progress.
  */
 

@@ -2,12 +2,12 @@ import { hasLowerNumber } from '../migration/lineage.ts';
 import type { Definition } from '../store/deliveries.ts';
 
 /*
- * During a rolling deployment with shards, two definitions of a machine run at once. A definition
+ * During a rolling deployment with shards, two definitions of a machine run concurrently. A definition
  * can be written to understand the events of earlier ones, but not of later ones. Each delivery
  * therefore names the definition that sent it, and waits while its receiver runs an earlier one.
  */
 
-/** What the host of a shard knows about the definitions of its machine. */
+/** The definitions of a machine, as the host of one shard sees them. */
 export interface Definitions {
   /** The definition that this process runs. */
   readonly own: Definition;

@@ -27,7 +27,7 @@ interface BufferedChange extends Pick<PersistedChange, 'id' | 'emitted'> {
   isDeleted?: boolean;
 }
 
-/** What a feed passes to the feed of the next owner. It is sent between processes as JSON. */
+/** The changes that a feed passes to the next owner. They are sent between processes as JSON. */
 export interface WatchedChanges {
   /** The watched actors, as results of `toWatchKey`. */
   keys: string[];

@@ -41,7 +41,7 @@ export class DefinitionRegistry implements Definitions {
     });
   }
 
-  /** Adds this process's definition unless it is known, and deletes those that ran longest ago. */
+  /** Adds this process's definition unless it is known, and deletes the least recently used definitions. */
   static async register(tables: Tables, storage: ActorStorage): Promise<DefinitionRegistry> {
     const { database, schema } = tables;
     const { digest, version } = storage.identifyDefinition();

@@ -8,7 +8,7 @@ import type { ShardTables, Tables } from './schema.ts';
 
 /*
  * The erasure queue lists the IDs of missing actors that may still have idempotency keys, so that an
- * erasure reads only those keys. It needs no table of its own: its rows are in `idempotency_keys`,
+ * erasure reads only those keys. It needs no separate table: its rows are in `idempotency_keys`,
  * under the name `MACHINE#deleted`, where earlier releases don't look.
  *
  * - `key` is the actor's slot as one hexadecimal digit and then its ID, so each shard reads its own ranges.
@@ -74,7 +74,7 @@ export async function* fillErasureQueue(shards: ShardTables) {
 
 /**
  * Runs one erasure pass over a shard's queue, and yields after each statement. A pass marks the
- * deleted actors, whose keys still deduplicate retries, and erases those that an earlier pass marked.
+ * deleted actors, whose keys still deduplicate retries, and erases the actors that an earlier pass marked.
  *
  * @param passAt identifies the pass, so that repeating it has no further effect
  * @param isFinal whether to erase unmarked actors too

@@ -11,7 +11,7 @@ import type { SystemActor } from '../system-actor.ts';
 const CHECKED_RUNS = 10;
 const SAMPLE_INTERVAL = 200;
 
-/** The number of actions and events that have their own counter. All others share one. */
+/** The number of actions and events that have their own counter. Further actions and events share one counter. */
 const MAX_COUNTERS = 1000;
 
 const detectors = new WeakMap<AnyStateMachine, MutationDetector>();
