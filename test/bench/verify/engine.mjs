@@ -48,7 +48,7 @@ function searchWithPlainObjects(managers) {
 }
 
 const searches = {
-  'maelstate verify': searchTwoPhaseCommit,
+  'search engine': searchTwoPhaseCommit,
   'control: plain': searchWithPlainObjects,
 };
 const runs = await alternate(
@@ -82,7 +82,7 @@ printTable([
   ['search', 'states', 'states per CPU second', 'control = 1', 'bytes per state'],
   ...Object.keys(searches).map((name) => {
     const { count } = runs[name][0].value;
-    const perState = name === 'maelstate verify' ? measureBytesPerState().toFixed(0) : '';
+    const perState = name === 'search engine' ? measureBytesPerState().toFixed(0) : '';
     const ratio = medianRatio(speeds[name], speeds['control: plain']).toFixed(2);
     return [name, String(count), median(speeds[name]).toFixed(0), ratio, perState];
   }),
