@@ -183,6 +183,7 @@ export async function runDurable(
     }
     return results;
   } finally {
+    evicts = false; // Later test files share this module.
     kill();
     await service.close();
   }
