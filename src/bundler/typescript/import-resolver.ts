@@ -33,7 +33,7 @@ export class ImportResolver {
     this.#Resolver = Resolver;
   }
 
-  /** Resolves a project's relative imports, and those that `tsconfig.json` maps to files. */
+  /** Resolves a project's relative imports, and the imports that `tsconfig.json` maps to files. */
   findProjectFile(specifier: string, importer: string): string | undefined {
     const file = this.#resolveInProject(specifier, importer);
     return file && this.#isOnlyForTypes(file, specifier, importer) ? undefined : file;

@@ -207,7 +207,7 @@ export class SearchAttempt {
     const violation =
       replay.violations.find(({ kind }) => kind !== 'wait') ?? replay.violations[0]!;
     if (violation.kind === 'wait') {
-      // The state in the search may lack a message that a reduction has removed.
+      // The state in the search may be missing a message that a reduction has removed.
       const afterReplay = yield* checkSettlingAfter(
         program,
         workload,

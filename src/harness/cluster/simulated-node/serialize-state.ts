@@ -85,7 +85,7 @@ class StateWriter {
   readonly #rename: StateStringRenamer | undefined;
   /** The objects that contain the current value, outermost first. Used to detect cycles. */
   readonly #ancestors: unknown[] = [];
-  /** The position of each object that was written since a `WithSharing` began. */
+  /** The position of each object that was written within the current `WithSharing`. */
   #positions: Map<object, number> | undefined;
   #identify = identifyLoosely;
 

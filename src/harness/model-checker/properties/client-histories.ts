@@ -151,7 +151,7 @@ export class ClientHistories implements ClientModel {
     return (byNode[node] ??= this.getRequestEvents(history, this.#firstFinalIndex + node, node))[0];
   }
 
-  /** Returns whether a node's final read has begun and isn't complete. */
+  /** Returns whether a node's final read has started and isn't complete. */
   isReading(history: number, node: number): boolean {
     return this.#histories[history]![this.#firstFinalIndex + node]?.exchange !== undefined;
   }

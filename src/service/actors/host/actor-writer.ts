@@ -40,7 +40,7 @@ export interface ActorWriter {
   recordDeliveries(updates: DeliveryUpdates): Promise<unknown>;
 }
 
-/** Returns whether a write failed for a reason that says nothing about the actor or its step. */
+/** Returns whether a write failed for a reason that is unrelated to the actor and its step. */
 export const isStorageFailure = (error: unknown): error is RpcError =>
   isRpcError(error, 'temporarily-unavailable') || (isRpcError(error) && !error.isDefinite);
 
