@@ -19,6 +19,7 @@ import { InvariantMonitor } from '../cluster/simulated-node/invariant-monitor.ts
 import { getAwaitedSender, describeDeadlock, describeUnsettled } from './deadlock.ts';
 import { parseStep } from './step.ts';
 import { StepperClients } from './stepper-clients.ts';
+import { TurnQueue } from './turn-queue.ts';
 import { drainGenerator, type Turns } from './turns.ts';
 import {
   BaseStepper,
@@ -89,12 +90,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
   readonly random = Random.fromSeed(0);
   readonly subject: ScenarioTarget;
   readonly #services = new Map<EndpointId, MaelstromService>();
-  /** Callbacks that run after the current event has been handled. */
-  #pendingCallbacks: (() => void)[] = [];
-  /** The turns that remain in the current step. `undefined` between steps. */
-  #turns: (() => Turns)[] | undefined;
-  /** Client requests that are delivered before the next of `#turns`. */
-  #requests: (() => Turns)[] = [];
+  readonly #turns = new TurnQueue(() => this.#checkInvariants());
   /** The effects of the last step. Nodes that run in real time can add more effects later. */
   effects: StepEffect[] = [];
   /**
@@ -114,11 +110,8 @@ export class Stepper extends BaseStepper<StepperMessage> {
     this.subject = subject;
     this.clients = new StepperClients({
       workload: subject.workload,
-      ask: (client, id, body) => {
-        const turn = () => this.#takeTurn(() => this.#getNode(id).deliver(client, body));
-        if (this.#turns) this.#requests.push(turn);
-        else drainGenerator(turn()); // A node that runs in real time replied after the step ended.
-      },
+      ask: (client, id, body) =>
+        this.#turns.addRequest(() => this.#getNode(id).deliver(client, body)),
       onAnswer: (node, question, reply) =>
         this.effects.push({ type: 'answered', node, question, reply }),
     });
@@ -155,7 +148,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
         yield* this.#start(step.count, step.topology);
       } else if (step.verb === 'deliver' && !step.link && !step.isRound) {
         if (!(yield* this.#deliverUntilQuiet())) throw new MessageLoopError();
-      } else yield* this.#runTurns(() => this.applyStep(step));
+      } else yield* this.#turns.run(() => this.applyStep(step));
     } catch (error) {
       if (this.effects.length === 0) this.effects = before; // The step had no effect.
       throw error;
@@ -210,7 +203,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
   *performFinal(id: EndpointId, operation: Operation): Turns {
     const { workload } = this.subject;
     let isWaiting = true;
-    yield* this.#runTurns(() =>
+    yield* this.#turns.run(() =>
       this.clients.perform(id, operation, true, () => (isWaiting = false)),
     );
     this.choices.push(`ask ${id} ${formatOperationText(workload, operation)}`);
@@ -292,7 +285,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
     } else if (step.verb === 'fire') this.#fire(node, step.place);
     else if (step.verb === 'setup') this.clients.resumeSetup(id);
     else if (step.verb === 'pass')
-      this.#turns?.push(() => this.#pass(node, step.ms ?? node.nextTimerMs));
+      this.#turns.add(() => this.#pass(node, step.ms ?? node.nextTimerMs));
     else {
       if (step.isEmpty) node.disk?.erase();
       node.advanceTime(RESTART_MS);
@@ -337,9 +330,9 @@ export class Stepper extends BaseStepper<StepperMessage> {
     let remainingMs = totalMs;
     for (let ms = node.nextTimerMs; node.isRunning && ms < remainingMs; ms = node.nextTimerMs) {
       remainingMs -= ms;
-      yield* this.#takeTurn(() => node.advanceTime(ms));
+      yield* this.#turns.take(() => node.advanceTime(ms));
     }
-    yield* this.#takeTurn(() => node.advanceTime(remainingMs));
+    yield* this.#turns.take(() => node.advanceTime(remainingMs));
   }
 
   #fire(node: StepperNode, place?: number): void {
@@ -368,7 +361,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
     for (const [index, id] of ids.entries()) {
       this.nodes.push(
         this.subject.createNode(id, index + 1, {
-          soon: (callback) => this.#pendingCallbacks.push(callback),
+          soon: (callback) => this.#turns.defer(callback),
           send: (message) => this.#send(message),
           log: (node, text) => this.effects.push({ type: 'logged', node, text }),
           stopped: (node, finding) => {
@@ -378,10 +371,10 @@ export class Stepper extends BaseStepper<StepperMessage> {
         }),
       );
     }
-    for (const node of this.nodes) yield* this.#runTurns(() => this.#launch(node, true));
+    for (const node of this.nodes) yield* this.#turns.run(() => this.#launch(node, true));
     this.#hasStarted = true;
     this.#checkInvariants();
-    yield* this.#runTurns(() => {
+    yield* this.#turns.run(() => {
       for (const id of ids) this.clients.resumeSetup(id);
     });
     // The model checker starts and sets up one node at a time.
@@ -404,7 +397,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
       this.clients.violations.push(violation);
     if (this.clients.receive(message)) return;
     const sent = { id: ++this.#lastMessageId, ...message, label: formatMessageLabel(message.body) };
-    this.#pendingCallbacks.push(() => this.#updateLabel(sent)); // Wait until the sender has finished its transition.
+    this.#turns.defer(() => this.#updateLabel(sent)); // Wait until the sender has finished its transition.
     this.waiting.push(sent);
     this.effects.push({ type: 'sent', message: sent });
   }
@@ -422,13 +415,13 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   protected arrive(message: StepperMessage): void {
-    this.#turns?.push(() => this.#takeTurn(() => this.#deliver(message)));
+    this.#turns.add(() => this.#turns.take(() => this.#deliver(message)));
   }
 
   /** Returns whether the messages stopped before the limit. */
   *#deliverUntilQuiet(): Turns<boolean> {
     for (let count = 0; count < MAX_DELIVERIES && this.waiting.length > 0; count++)
-      yield* this.#runTurns(() => this.deliverAll(1));
+      yield* this.#turns.run(() => this.deliverAll(1));
     return this.waiting.length === 0;
   }
 
@@ -443,33 +436,6 @@ export class Stepper extends BaseStepper<StepperMessage> {
     node?.deliver(src, body);
     const reply = service?.serve(src, body);
     if (reply) this.#send({ src: dest, dest: src, body: { ...reply, in_reply_to: body.msg_id } });
-  }
-
-  /** Calls `begin`, and then runs the turns that it queued. */
-  *#runTurns(begin: () => void): Turns {
-    const turns: (() => Turns)[] = (this.#turns = []);
-    const getNextTurn = () => this.#requests.shift() ?? turns.shift();
-    try {
-      begin();
-      do {
-        for (let turn = getNextTurn(); turn; turn = getNextTurn()) yield* turn();
-        yield* this.#takeTurn(() => {});
-      } while (this.#requests.length > 0);
-    } finally {
-      this.#turns = undefined;
-      this.#requests = [];
-    }
-  }
-
-  /** Runs node code, followed by the callbacks that it or its promises defer. */
-  *#takeTurn(act: () => void): Turns {
-    act();
-    do {
-      for (let next = this.#pendingCallbacks.shift(); next; next = this.#pendingCallbacks.shift())
-        next();
-      yield;
-    } while (this.#pendingCallbacks.length > 0);
-    this.#checkInvariants();
   }
 
   #checkInvariants(): void {
