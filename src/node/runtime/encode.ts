@@ -1,4 +1,4 @@
-import { stringifyExact } from '../wire/exact-json.ts';
+import { stringifyExact, stringifyLossless } from '../wire/exact-json.ts';
 import { memoizeByName } from '../wire/memoize-by-name.ts';
 import type { Message } from '../wire/message.ts';
 
@@ -13,7 +13,26 @@ interface Encoded {
  *
  * @param msgId If set, overrides the body's `msg_id`.
  */
-export function encodeMessage({ src, dest, body }: Message, msgId?: number): string {
+export function encodeMessage(message: Message, msgId?: number): string {
+  return encode(message, msgId, stringifyExact);
+}
+
+/**
+ * Like `encodeMessage`, for a node of a service. Only a reply converts stored numbers, because other
+ * messages replicate state, which must arrive unchanged.
+ */
+export function encodeServiceMessage(message: Message, msgId?: number): string {
+  const isReply = message.body.in_reply_to !== undefined;
+  return encode(message, msgId, isReply ? stringifyExact : stringifyLossless);
+}
+
+type Stringify = (value: unknown) => string;
+
+function encode(
+  { src, dest, body }: Message,
+  msgId: number | undefined,
+  stringify: Stringify,
+): string {
   let line = encodeEnvelope(src)(dest);
   let encodeKey = encodeFirstKey;
   for (const key in body) {
@@ -21,7 +40,9 @@ export function encodeMessage({ src, dest, body }: Message, msgId?: number): str
     if (key === 'msg_id' && msgId !== undefined) continue;
     const value = body[key];
     const text =
-      key === 'type' && typeof value === 'string' ? encodeType(value) : encodeValue(value);
+      key === 'type' && typeof value === 'string'
+        ? encodeType(value)
+        : encodeValue(value, stringify);
     if (text === undefined) continue; // omit the property, as `JSON.stringify` does
     line += encodeKey(key) + text;
     encodeKey = encodeNextKey;
@@ -40,10 +61,10 @@ const encodeFirstKey = memoizeByName((key) => [JSON.stringify(key), ':'].join(''
 const encodeNextKey = memoizeByName((key) => [',', JSON.stringify(key), ':'].join(''));
 const encodeType = memoizeByName((type) => JSON.stringify(type));
 
-function encodeValue(value: unknown): string | undefined {
+function encodeValue(value: unknown, stringify: Stringify): string | undefined {
   if (typeof value === 'string') return quoteString(value);
   if (typeof value === 'number' && Number.isFinite(value)) return `${value}`;
-  return isEncoded(value) ? value.toJsonText() : stringifyExact(value);
+  return isEncoded(value) ? value.toJsonText() : stringify(value);
 }
 
 /** Matches strings that need no JSON escaping. */

@@ -2,9 +2,15 @@ import { brandClass } from './brand-class.ts';
 
 /**
  * The prefix for numbers that are encoded as strings so that `JSON.parse` and `JSON.stringify`
- * preserve their digits. Never change it: services store it on disk and accept it over HTTP.
+ * preserve their digits. Never change it: services store it on disk.
  */
 export const EXACT_NUMBER_PREFIX = '\uE000number:';
+
+/** The prefix's first character. `markNumbers` doubles it at the start of a real string. */
+const ESCAPE = '\uE000';
+
+/** Matches the start of a string literal that needs `ESCAPE`. */
+const NEEDS_ESCAPE = /^"(?:\uE000|\\u[eE]000)/;
 
 const NUMBER_SOURCE = String.raw`-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?`;
 
@@ -114,6 +120,7 @@ export function reviveExactNumbers(value: unknown): unknown {
       if (typeof child === 'string') {
         if (child.startsWith(EXACT_NUMBER_PREFIX))
           container[name] = new ExactNumber(child.slice(EXACT_NUMBER_PREFIX.length));
+        else if (child.startsWith(ESCAPE)) container[name] = child.slice(1);
       } else if (typeof child === 'object' && child !== null) {
         stack.push(child as Record<string, unknown>);
       }
@@ -128,7 +135,7 @@ function parseMarked(text: string, marked: string): unknown {
 }
 
 /**
- * Replaces number tokens outside of strings with prefixed strings.
+ * Replaces number tokens with prefixed strings, and escapes the strings that could be mistaken for them.
  *
  * @param getExactText Returns the digits to preserve, or `undefined` to leave the token unchanged.
  */
@@ -140,6 +147,11 @@ function markTokens(text: string, getExactText: (token: string) => string | unde
     const [token] = match;
     if (token === '"') {
       tokens.lastIndex = findStringEnd(text, match.index);
+      const start = text.slice(match.index, match.index + 7);
+      if (NEEDS_ESCAPE.test(start) && !isFollowedByColon(text, tokens.lastIndex)) {
+        marked += `${text.slice(copied, match.index)}"${ESCAPE}`;
+        copied = match.index + 1;
+      }
       continue;
     }
     // `JSON.parse` rejects invalid numbers later.
@@ -149,6 +161,12 @@ function markTokens(text: string, getExactText: (token: string) => string | unde
     copied = tokens.lastIndex;
   }
   return marked + text.slice(copied);
+}
+
+function isFollowedByColon(text: string, index: number): boolean {
+  const colon = /\s*:/y;
+  colon.lastIndex = index;
+  return colon.test(text);
 }
 
 /**
@@ -164,9 +182,30 @@ function findStringEnd(text: string, start: number): number {
   return text.length;
 }
 
-/** Serializes a value as JSON, writing each `ExactNumber` as a number with its original digits. */
+/**
+ * Serializes a value as JSON, writing each `ExactNumber` as a number with its original digits. So is
+ * each string with `EXACT_NUMBER_PREFIX`, because that is how an `ExactNumber` returns from a disk.
+ */
 export function stringifyExact(value: unknown, indent?: number): string {
   return restoreNumbers(JSON.stringify(value, null, indent));
+}
+
+/** Like `stringifyExact`, but every string stays a string, so that `parseJson` returns an equal value. */
+export function stringifyLossless(value: unknown): string {
+  const text = JSON.stringify(value);
+  if (!text?.includes(EXACT_NUMBER_PREFIX)) return text;
+  /** For each match of `PREFIXED_NUMBER`, whether it stands for an `ExactNumber`. */
+  const isNumber: boolean[] = [];
+  JSON.stringify(value, function (this: Record<string, unknown>, key, child: unknown) {
+    const isPrefixed = typeof child === 'string' && child.startsWith(EXACT_NUMBER_PREFIX);
+    if (isPrefixed && NUMBER.test(child.slice(EXACT_NUMBER_PREFIX.length)))
+      isNumber.push(this[key] instanceof ExactNumber);
+    return child;
+  });
+  let index = 0;
+  return text.replaceAll(PREFIXED_NUMBER, (match, digits: string) =>
+    isNumber[index++] ? digits : match,
+  );
 }
 
 /**

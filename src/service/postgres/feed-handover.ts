@@ -1,4 +1,4 @@
-import { parseJson, stringifyExact } from '../../node/wire/exact-json.ts';
+import { parseJson, stringifyLossless } from '../../node/wire/exact-json.ts';
 import type { WatchedChanges } from '../actors/queries/change-feed.ts';
 import type { Tables } from './tables/schema.ts';
 
@@ -17,7 +17,7 @@ export async function saveWatchedChanges(
 ): Promise<void> {
   await database.write(
     `INSERT INTO ${schema}.messages (recipient, body) VALUES ($1, $2)`,
-    [leaseName, stringifyExact(watched)],
+    [leaseName, stringifyLossless(watched)],
     HANDOVER_TIMEOUT_MS,
   );
 }

@@ -1,4 +1,4 @@
-import { parseJson, stringifyExact } from '../../node/wire/exact-json.ts';
+import { parseJson, stringifyLossless } from '../../node/wire/exact-json.ts';
 import { TIMEOUT_MS } from './connection/database.ts';
 import type { Tables } from './tables/schema.ts';
 
@@ -37,7 +37,7 @@ export class Mailbox<Message> {
   send(recipient: string, message: Message, isRoutine = false): void {
     if (!isRoutine) this.#activeAt = performance.now();
     const messages = this.#outgoing.get(recipient) ?? [];
-    messages.push(stringifyExact(message));
+    messages.push(stringifyLossless(message));
     this.#outgoing.set(recipient, messages);
     this.#wake();
   }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { headers, Msg, NatsConnection, Subscription } from '@nats-io/transport-node';
 import { RpcError } from '../../node/api/rpc-error.ts';
-import { encodeMessage } from '../../node/runtime/encode.ts';
+import { encodeServiceMessage } from '../../node/runtime/encode.ts';
 import type { Log } from '../../node/api/log.ts';
 import { parseJson } from '../../node/wire/exact-json.ts';
 import type { EndpointId, Message } from '../../node/wire/message.ts';
@@ -125,7 +125,7 @@ export class NatsTransport {
   send(message: Message, msgId?: number): void {
     const { dest } = message;
     if (!SUBJECT_TOKEN.test(dest)) return;
-    const line = encodeMessage(message, msgId);
+    const line = encodeServiceMessage(message, msgId);
     if (this.#batchingEndpoints.has(dest)) this.#batcher.add(this.getSubject(dest), line);
     else this.publish(this.getSubject(dest), line);
   }

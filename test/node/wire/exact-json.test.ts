@@ -8,6 +8,7 @@ import {
   parseExact,
   parseJson,
   stringifyExact,
+  stringifyLossless,
 } from '../../../src/node/wire/exact-json.ts';
 
 describe('exact JSON', () => {
@@ -72,4 +73,32 @@ it.each<unknown>([
 it('parseJson reads a number with a million zeros', () => {
   const text = `1.${'0'.repeat(1_000_000)}1`;
   expect(String(parseJson(text))).toBe(text);
+});
+
+it('stringifyLossless and parseJson keep strings and exact numbers apart', () => {
+  const text = fc
+    .array(fc.constantFrom('\uE000', '\uE000number:', '5', '"', '\\', ':', 'uE000'), {
+      maxLength: 4,
+    })
+    .map((parts) => parts.join(''));
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof(
+      text,
+      fc.constantFrom('\uE000number:5', 5, new ExactNumber('9007199254740993')),
+      fc.array(tie('value'), { maxLength: 4 }),
+      fc.dictionary(text, tie('value'), { maxKeys: 3 }),
+    ),
+  }));
+  const describeValue = (root: unknown) =>
+    JSON.stringify(root, function (this: any, key, child) {
+      return this[key] instanceof ExactNumber ? { exact: this[key].text } : child;
+    });
+  fc.assert(
+    fc.property(value, fc.boolean(), (sent, isEscaped) => {
+      const json = stringifyLossless([sent]);
+      const received = parseJson(isEscaped ? json.replaceAll('"\uE000', '"\\ue000') : json);
+      expect(describeValue(received)).toBe(describeValue([sent]));
+    }),
+    { numRuns: 2000 },
+  );
 });

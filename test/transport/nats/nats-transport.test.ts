@@ -51,6 +51,15 @@ describeOnNats('NatsTransport', () => {
     expect(foreign.heard).toEqual([]);
   });
 
+  test('converts a stored number only in a reply', async () => {
+    const [n0, n1] = await Promise.all([connectEndpoint('d1', 'n0'), connectEndpoint('d1', 'n1')]);
+    const values = ['\uE000number:5'];
+    n0.wire.send({ src: 'n0', dest: 'n1', body: { type: 'append_entries', values } });
+    n0.wire.send({ src: 'n0', dest: 'n1', body: { type: 'read_ok', in_reply_to: 1, values } });
+    while (n1.heard.length < 2) await waitForDelivery();
+    expect(n1.heard).toMatchObject([{ body: { values } }, { body: { values: [5] } }]);
+  });
+
   test('ignores invalid JSON and logs it once', async () => {
     const { log, heard } = await connectEndpoint('c', 'n0');
     for (const text of ['{', 'hello', '{"src": "n1"}']) connection.publish('maelstate.c.n0', text);
