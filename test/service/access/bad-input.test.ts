@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, jest, test } from '@jest/globals';
+import { actorRef } from 'maelstate/client';
 import { type Served, serve, type ServeOptions } from 'maelstate/service';
-import { assign, createMachine, StateNode } from 'xstate';
+import { assign, createMachine, sendTo, StateNode } from 'xstate';
 import { ActorHistoryStore } from '../../../src/service/actors/history/history-store.ts';
 import { createOriginalMasker, maskText } from '../../../src/service/actors/history/mask-text.ts';
 import { listActors } from '../../../src/service/actors/queries/list-actors.ts';
@@ -54,6 +55,28 @@ test('an event whose type is not a string cannot be forwarded to another actor',
 test('an actor ID that other nodes would decode as a number is rejected', async () => {
   const { call } = await start();
   expect((await call(post('start', { id: '\uE000number:5' }))).status).toBe(400);
+});
+
+test('a request with the reserved number prefix in any string is rejected', async () => {
+  const { call } = await start();
+  expect(await call(post('start', { id: 'a', key: '\uE000number:5' }))).toMatchObject({
+    status: 400,
+    text: expect.stringContaining('reserved'),
+  });
+  expect((await call(post('start', { id: 'a', key: '\uE000 icon' }))).status).toBe(200);
+});
+
+test('an event for an address with the reserved number prefix becomes a dead letter', async () => {
+  const { service, call } = await start(
+    createMachine({
+      id: 'sender',
+      on: { go: { actions: sendTo(actorRef('warehouse', '\uE000number:5'), { type: 'reserve' }) } },
+    }),
+  );
+  await service.send('a', { type: 'go' });
+  const getProblem = async () => (await call(post('undelivered', {}))).body.events[0]?.problem;
+  while ((await getProblem()) === undefined) await delay(20);
+  expect(await getProblem()).toMatch('reserved');
 });
 
 test('a response that cannot be encoded becomes an indefinite error', async () => {

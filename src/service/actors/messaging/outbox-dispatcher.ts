@@ -1,4 +1,5 @@
 import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
+import { EXACT_NUMBER_PREFIX } from '../../../node/wire/exact-json.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import type { Log } from '../../../node/api/log.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
@@ -201,6 +202,7 @@ export class OutboxDispatcher {
     queue: Queue,
   ): Promise<DeliveryResponse | undefined> {
     const { to } = delivery;
+    if (!Object.values(to).every(isValidAddressPart)) return { refused: INVALID_ADDRESS };
     const retryState = { hasFailed: false, wasReachable: false };
     /** The blocker that this delivery created. Other deliveries wait while this one retries. */
     let ownBlocker: Blocker | undefined;
@@ -348,6 +350,12 @@ export class OutboxDispatcher {
     }
   }
 }
+
+const INVALID_ADDRESS = `The receiver's address must not start with ${EXACT_NUMBER_PREFIX}, a prefix reserved for encoding numbers.`;
+
+/** Followers of earlier releases stored a part with the prefix as a number. */
+const isValidAddressPart = (part: unknown) =>
+  typeof part !== 'number' && !String(part).startsWith(EXACT_NUMBER_PREFIX);
 
 /** Waits without keeping the process alive. */
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms).unref());
