@@ -48,6 +48,7 @@ const limits: Row[] = [
   ['Client sessions retained', 'MAX_SESSIONS_PER_GENERATION'],
   ["Line on a node's stdin", 'MAX_LINE_BYTES'],
   ['Idempotency keys retained', 'actors.ts:MAX_KEYS'],
+  ['Classes in the inheritance chain', 'MAX_LINEAGE_CLASSES'],
   ['Idempotency keys of a deleted', 'erasure.ts:INTERVAL_MS'],
   ['Idempotency key and actor ID', 'MAX_GROWTH_WHEN_FULL'],
   ['only a wildcard', 'MAX_EVENT_TYPE_LENGTH'],

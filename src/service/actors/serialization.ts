@@ -163,7 +163,11 @@ export function unpack(
     Entries: (entries) => defer(entries, () => ({}), defineEntries),
     Named: (payload) => {
       const [base, properties, kind] = payload;
-      if (kind === 'Buffer') return Buffer.from(base.buffer, base.byteOffset, base.byteLength);
+      if (kind === 'Buffer') {
+        // `Buffer.from` would allocate any length that another object claims to have.
+        if (!ArrayBuffer.isView(base)) throw new TypeError('Invalid buffer');
+        return Buffer.from(base.buffer, base.byteOffset, base.byteLength);
+      }
       if (base instanceof RegExp) return Object.assign(base, { lastIndex: properties.lastIndex });
       return defer(
         payload,

@@ -79,6 +79,21 @@ test('an event for an address with the reserved number prefix becomes a dead let
   expect(await getProblem()).toMatch('reserved');
 });
 
+test('a packed buffer cannot claim a length that it does not contain', () => {
+  const text = '[["Named",1],[2,5,6],{"buffer":3},{"length":4},1000,{},"Buffer"]';
+  expect(() => unpack(text)).toThrow('Invalid buffer');
+});
+
+test.each([
+  [16, true],
+  [17, false],
+])('an error whose chain has %i classes keeps its class: %s', (count, isKept) => {
+  let Deep: any = Error;
+  for (let depth = 1; depth < count; depth++) Deep = class Level extends Deep {};
+  const error = unpack(pack(new Deep('text')));
+  expect([error instanceof Deep, error.message]).toEqual([isKept, 'text']);
+});
+
 test('a response that cannot be encoded becomes an indefinite error', async () => {
   const response = toHttpResponse({ type: 'send_ok', context: 1n as never }, true);
   expect([response.status, await response.json()]).toMatchObject([500, { code: 13 }]);

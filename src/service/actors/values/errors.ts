@@ -19,6 +19,9 @@ const SYMBOL = 'maelstate.symbol:';
 
 const MAX_LINEAGE_LENGTH = 1000;
 
+/** Finding a class takes time quadratic in the number of its ancestors, and a request can claim any number. */
+const MAX_LINEAGE_CLASSES = 16;
+
 /** The registered symbols that errors have used. Such a symbol is never freed, and a request can name any. */
 const symbolNames = new Set<string>();
 const MAX_SYMBOLS = 1000;
@@ -98,7 +101,8 @@ export function restoreError(error: Error, record: unknown): Error {
     throw new TypeError('Invalid error class');
   }
   storedClasses.set(error, { lineage, sourceLength });
-  Object.setPrototypeOf(error, findErrorPrototype({ lineage, sourceLength }));
+  if (lineage.split('<', MAX_LINEAGE_CLASSES + 1).length <= MAX_LINEAGE_CLASSES)
+    Object.setPrototypeOf(error, findErrorPrototype({ lineage, sourceLength }));
   delete error.stack;
   const inherited: string[] = [];
   for (const [field, value] of Object.entries(fields)) {
