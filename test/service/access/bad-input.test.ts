@@ -94,6 +94,14 @@ test.each([
   expect([error instanceof Deep, error.message]).toEqual([isKept, 'text']);
 });
 
+test('a watch with a negative version waits for a change', async () => {
+  const { service, call } = await start();
+  const watched = call(post('watch', { id: 'a', since: -1 }));
+  await delay(20);
+  await service.start('a');
+  expect((await watched).body.changes).toHaveLength(1);
+});
+
 test('a response that cannot be encoded becomes an indefinite error', async () => {
   const response = toHttpResponse({ type: 'send_ok', context: 1n as never }, true);
   expect([response.status, await response.json()]).toMatchObject([500, { code: 13 }]);

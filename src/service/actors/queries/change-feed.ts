@@ -210,7 +210,7 @@ export class ChangeFeed {
     this.#markAsWatched(toWatchKey(id));
     const { version = 0, status = 'active' } = this.#getActor(id) ?? {};
     const isGone = () => since !== undefined && this.#wasDeleted(id, since);
-    if (since !== undefined && version <= since && status === 'active' && !isGone()) {
+    if (since !== undefined && version <= Math.max(since, 0) && status === 'active' && !isGone()) {
       await this.#waitForChange([id]);
     }
     const actor = isGone() ? undefined : this.#getActor(id);
