@@ -42,6 +42,7 @@ export interface StateOutline {
 }
 
 export const INLINE_ACTIONS = Symbol('inlineActions');
+export const IS_MINIFIED = Symbol('isMinified');
 
 /** The stored description of an `invoke`, `after`, `always`, or `onDone` element of a state. */
 export interface StateElement {
@@ -63,6 +64,8 @@ export interface StateElement {
    * source code, which bundlers rewrite. The key is a symbol so that it isn't stored.
    */
   [INLINE_ACTIONS]?: string[];
+  /** Whether the element's functions appear to be minified. It isn't stored either. */
+  [IS_MINIFIED]?: boolean;
 }
 
 const outlinesByMachine = new WeakMap<AnyStateMachine, MachineOutline>();
@@ -168,8 +171,13 @@ function readElement(
     does: [...new Set(does)].toSorted(),
     ...(code !== '' && { code: hash('sha256', code, 'base64url').slice(0, 8) }),
     ...(inlineActions.length > 0 && { [INLINE_ACTIONS]: inlineActions }),
+    ...(looksMinified([code, ...inlineActions].join(' ')) && { [IS_MINIFIED]: true }),
   };
 }
+
+/** Minified code omits optional spaces, and has names of at most three characters. */
+const looksMinified = (code: string) =>
+  /\)\{|\S=>\S/.test(code) && /(?<![\w$.])[a-z_$][\w$]{0,2}(?![\w$])/i.test(code);
 
 /** Returns an inline action or guard itself, or the `params` of a named one. */
 const getCodeOrParams = (value: unknown) =>

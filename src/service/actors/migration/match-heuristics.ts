@@ -1,4 +1,4 @@
-import { INLINE_ACTIONS, type StateElement } from './machine-outline.ts';
+import { INLINE_ACTIONS, IS_MINIFIED, type StateElement } from './machine-outline.ts';
 
 /** Compares an old element with a new element by one criterion. */
 type MatchPredicate = (old: StateElement, next: StateElement) => boolean;
@@ -17,12 +17,15 @@ const UNNAMED_ACTION = /^\w*\/ (action|assign|raise|enqueueActions|sendTo|emit|l
 const isDistinctive = ({ does }: StateElement) => does.some((label) => !UNNAMED_ACTION.test(label));
 
 /** Returns whether two elements differ at most in their guards, parameters, and inline functions. */
-const hasSameStructure: MatchPredicate = (old, next) => {
+const hasSameStructure: MatchPredicate = (old, next) =>
+  old.name === next.name && hasSameStableParts(old, next);
+
+/** Compares the sources, targets, and named actions of two elements. */
+const hasSameStableParts: MatchPredicate = (old, next) => {
   const inlineActions = next[INLINE_ACTIONS] ?? [];
   const stableLabels = next.does.filter((label) => !inlineActions.includes(label));
   const otherLabels = old.does.filter((label) => !stableLabels.includes(label));
   return (
-    old.name === next.name &&
     getSourceKind(old) === getSourceKind(next) &&
     stableLabels.every((label) => old.does.includes(label)) &&
     otherLabels.every((label) => inlineActions.length > 0 && ACTION_LABEL.test(label))
@@ -34,6 +37,52 @@ const ACTION_LABEL = /^\w*\/ /;
 const getSourceKind = ({ src = '', machine }: StateElement) =>
   src || (machine ? '(machine)' : '(function)');
 
+/** Matches the function name in an action's label if a minifier can have generated it. */
+const SHORT_NAME = /(?<=\/ )[\w$]{1,3}$/;
+
+const hasShortName = ({ does }: StateElement) => does.some((label) => SHORT_NAME.test(label));
+
+/** Omits unnamed actions too, because a minifier can also remove a function's name. */
+const listReadableLabels = ({ does }: StateElement) =>
+  does.filter((label) => !SHORT_NAME.test(label) && !UNNAMED_ACTION.test(label)).join('\n');
+
+/**
+ * Returns whether a minified element can be an old element under new function names. After any edit,
+ * a minifier can give one function the name that another had, so equal labels and even equal code
+ * don't prove which element is which.
+ */
+const isMinifiedFormOf: MatchPredicate = (old, next) =>
+  next[IS_MINIFIED] === true &&
+  hasSameStableParts(old, next) &&
+  listReadableLabels(old) === listReadableLabels(next);
+
+const isMinifiedWithSameName: MatchPredicate = (old, next) =>
+  hasSameName(old, next) && isMinifiedFormOf(old, next);
+
+/**
+ * Removes the matches that only minified names support, because another element fits equally well.
+ *
+ * @param isConfirmed whether a match has other evidence
+ */
+function removeAmbiguous(
+  newElements: readonly StateElement[],
+  pairs: Map<StateElement, StateElement>,
+  isConfirmed: MatchPredicate,
+): void {
+  const confirmed = new Set(
+    [...pairs].filter(([old, next]) => isConfirmed(old, next)).map(([, next]) => next),
+  );
+  for (const [old, next] of pairs) {
+    const isRival = (other: StateElement) =>
+      other !== next && !confirmed.has(other) && isMinifiedFormOf(old, other);
+    if (!confirmed.has(next) && newElements.some(isRival)) pairs.delete(old);
+  }
+}
+
+const isSameList = (oldElements: readonly StateElement[], newElements: readonly StateElement[]) =>
+  oldElements.length === newElements.length &&
+  oldElements.every((old, index) => hasSameStructure(old, newElements[index] as StateElement));
+
 /**
  * Matches the remaining elements by position if the two lists have the same structure. The names
  * and source code of inline functions can change without an edit, because they depend on the bundler
@@ -44,10 +93,7 @@ function pairByPosition(
   newElements: readonly StateElement[],
   pairs: Map<StateElement, StateElement>,
 ): void {
-  const isSameList =
-    oldElements.length === newElements.length &&
-    oldElements.every((old, index) => hasSameStructure(old, newElements[index] as StateElement));
-  if (!isSameList) return;
+  if (!isSameList(oldElements, newElements)) return;
   new MatchGroup(oldElements, newElements, pairs).pairUnique(
     (old, next) => oldElements.indexOf(old) === newElements.indexOf(next),
   );
@@ -65,6 +111,8 @@ export function matchInvocations(
   newElements: readonly StateElement[],
 ): Map<StateElement, StateElement> {
   const pairs = new Map<StateElement, StateElement>();
+  const all = new MatchGroup(oldElements, newElements, pairs);
+  all.pairUnique(isMinifiedWithSameName);
   for (const kind of new Set(oldElements.map(getSourceKind))) {
     const isInGroup = (candidate: StateElement) => getSourceKind(candidate) === kind;
     const group = new MatchGroup(
@@ -91,7 +139,19 @@ export function matchInvocations(
       group.pairUnique((old, next) => elements.old.indexOf(old) === elements.next.indexOf(next));
     }
   }
+  // The first build without a minifier changes every short name.
+  all.pairUnique(
+    (old, next) => hasShortName(old) && hasSameName(old, next) && hasSameStructure(old, next),
+  );
   pairByPosition(oldElements, newElements, pairs);
+  const hasSamePosition: MatchPredicate = (old, next) =>
+    oldElements.length === newElements.length &&
+    oldElements.indexOf(old) === newElements.indexOf(next);
+  removeAmbiguous(
+    newElements,
+    pairs,
+    (old, next) => hasSameName(old, next) || hasSamePosition(old, next),
+  );
   return pairs;
 }
 
@@ -106,6 +166,13 @@ export function matchTimers(
   newElements: readonly StateElement[],
 ): Map<StateElement, StateElement> {
   const pairs = new Map<StateElement, StateElement>();
+  const all = new MatchGroup(oldElements, newElements, pairs);
+  // If a delay was added, removed, or changed, one timer may have taken another's delay.
+  const hasSameDelays = isSameList(oldElements, newElements);
+  const hasMovedCode = (old: StateElement, next: StateElement) =>
+    !hasEqualCode(old, next) && newElements.some((other) => hasSameDefinedCode(old, other));
+  if (hasSameDelays)
+    all.pairUnique((old, next) => isMinifiedWithSameName(old, next) && !hasMovedCode(old, next));
   for (const does of new Set(oldElements.map((candidate) => candidate.does.join('\n')))) {
     const isInGroup = (candidate: StateElement) => candidate.does.join('\n') === does;
     const group = new MatchGroup(
@@ -125,9 +192,12 @@ export function matchTimers(
       group.pairUnique(isDistinctive);
   }
   // Match timers that have the same delay but gained or lost an action.
-  const remaining = new MatchGroup(oldElements, newElements, pairs);
-  remaining.pairUnique((old, next) => hasSameName(old, next) && isBehaviorSubset(old, next));
+  all.pairUnique((old, next) => hasSameName(old, next) && isBehaviorSubset(old, next));
   pairByPosition(oldElements, newElements, pairs);
+  removeAmbiguous(newElements, pairs, (old, next) => {
+    const isUnchanged = hasSameBehavior(old, next) && hasEqualCode(old, next);
+    return hasSameName(old, next) && (isUnchanged || (hasSameDelays && !hasMovedCode(old, next)));
+  });
   return pairs;
 }
 
