@@ -29,11 +29,6 @@ const styles: Record<string, Record<string, string>> = {
   'no extension': { 'main.ts': from('./a'), 'a.ts': FOUND },
   'no extension, with a dot in the name': { 'main.ts': from('./a.b'), 'a.b.ts': FOUND },
   'no extension, for JavaScript': { 'main.ts': from('./a'), 'a.js': FOUND },
-  'no extension, next to compiled output': {
-    'main.ts': from('./a'),
-    'a.ts': FOUND,
-    'a.js': SHADOWED,
-  },
   '.js for .ts': { 'main.ts': from('./a.js'), 'a.ts': FOUND },
   '.js for .tsx': { 'main.ts': from('./a.js'), 'a.tsx': FOUND },
   '.js next to its source': { 'main.ts': from('./a.js'), 'a.js': FOUND, 'a.ts': SHADOWED },
@@ -69,19 +64,6 @@ const styles: Record<string, Record<string, string>> = {
     'lib/a.ts': "export * from './b';",
     'lib/b.ts': FOUND,
     'tsconfig.json': tsconfig(aliases, { extends: '@example/missing' }),
-  },
-  'paths that hide a package': {
-    'main.ts': from('a'),
-    'lib/a.ts': FOUND,
-    'node_modules/a/index.js': "exports.value = 'shadowed';",
-    'tsconfig.json': tsconfig({ paths: { a: ['./lib/a'] } }),
-  },
-  'paths to another package': {
-    'main.ts': from('a'),
-    'node_modules/a/index.js': "exports.value = 'shadowed';",
-    'node_modules/b/package.json': '{}',
-    'node_modules/b/index.js': "exports.value = 'found';",
-    'tsconfig.json': tsconfig({ paths: { a: ['./node_modules/b'] } }),
   },
   'paths to a file that a package does not export': {
     'main.ts': from('a/c.mjs'),
@@ -164,6 +146,46 @@ const stylesOutsideJest: typeof styles = {
 };
 Object.assign(styles, stylesOutsideJest);
 
+const INSTALLED = {
+  'main.ts': from('a'),
+  'node_modules/a/package.json': '{}',
+  'node_modules/a/index.js': "exports.value = 'host';",
+};
+const BUNDLED = "export const value = 'bundler';";
+
+/** Imports that Node.js or Jest resolves by itself, to another file than the bundler does. */
+const conflicts: typeof styles = {
+  'no extension, next to compiled output': {
+    'main.ts': from('./a'),
+    'a.ts': BUNDLED,
+    'a.js': "export const value = 'host';",
+  },
+  'paths that hide a package': {
+    ...INSTALLED,
+    'lib/a.ts': BUNDLED,
+    'tsconfig.json': tsconfig({ paths: { a: ['./lib/a'] } }),
+  },
+  'paths to another package': {
+    ...INSTALLED,
+    'node_modules/b/package.json': '{}',
+    'node_modules/b/index.js': "exports.value = 'bundler';",
+    'tsconfig.json': tsconfig({ paths: { a: ['./node_modules/b'] } }),
+  },
+  'baseUrl and a JSON file that has the name of a package': {
+    ...INSTALLED,
+    'a.json': '{"value":"bundler"}',
+    'tsconfig.json': tsconfig({ baseUrl: '.' }),
+  },
+};
+Object.assign(styles, conflicts);
+
+function getExpectedValue(tool: string, name: string): string {
+  if (!(name in conflicts)) return 'found';
+  // Unlike Jest, Node.js doesn't add extensions.
+  const isRejectedByHost = tool === 'maelstate/typescript' && name.startsWith('no extension');
+  return tool === 'the CLI' || isRejectedByHost ? 'bundler' : 'host';
+}
+
 const names = Object.keys(styles);
 const entries = names.map((_, index) => `./style${index}/main.ts`);
 
@@ -223,6 +245,6 @@ describe.each(Object.entries(tools))('%s', (tool, load) => {
   const isSupported = (name: string) => tool !== 'the Jest preset' || !(name in stylesOutsideJest);
 
   test.each(names.filter(isSupported))('resolves an import with %s', (name) => {
-    expect(values[names.indexOf(name)]).toBe('found');
+    expect(values[names.indexOf(name)]).toBe(getExpectedValue(tool, name));
   });
 });

@@ -57,12 +57,25 @@ describe(`maelstate/typescript on Node.js ${process.versions.node}`, () => {
     },
   );
 
-  it('resolves the URL of a directory that has an index file to the directory', () => {
-    const path = write('directory', {
-      'index.mts': "console.log(import.meta.resolve('./'));",
+  it('returns the same URLs as Node.js from import.meta.resolve', () => {
+    const specifiers = ['.', './', '..', './lib', './lib/', './lib/a', './index', './missing.txt'];
+    const path = write('urls/src', {
+      'index.ts': '',
+      'main.mjs': `for (const specifier of ${JSON.stringify(specifiers)}) console.log(import.meta.resolve(specifier));`,
+    });
+    write('urls', { 'index.ts': '' });
+    write('urls/src/lib', { 'index.ts': '', 'a.ts': '' });
+    const file = join(path, 'main.mjs');
+    expect(run(file)).toBe(execFileSync(process.execPath, [file], { encoding: 'utf8' }));
+  });
+
+  it('imports a file without its extension in a module that calls import.meta.resolve', () => {
+    const path = write('both', {
+      'main.mts': "import { a } from './a'; console.log(a, import.meta.resolve('.'));",
+      'a.ts': 'export const a = 1;',
       'index.ts': '',
     });
-    expect(run(join(path, 'index.mts'))).toMatch(/\/directory\/\n$/);
+    expect(run(join(path, 'main.mts'))).toMatch(/^1 .*\/both\/\n$/);
   });
 
   it('names the file that has a syntax error', () => {

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import type { LoadFnOutput, LoadHookContext, ResolveHookContext } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ASSET_FILE } from '../import-rules.ts';
@@ -16,8 +16,8 @@ const resolver =
   compiler && new ImportResolver((await import('rolldown/experimental')).ResolverFactory);
 
 /**
- * Node.js `resolve` hook. Accepts the same imports as the bundler. `nextResolve` returns a promise in
- * Node.js versions that have no synchronous hooks.
+ * Node.js `resolve` hook. Resolves the imports that Node.js rejects as the bundler does. `nextResolve`
+ * returns a promise in Node.js versions that have no synchronous hooks.
  */
 export function resolve<R>(
   specifier: string,
@@ -25,27 +25,34 @@ export function resolve<R>(
   nextResolve: (specifier: string, context: ResolveHookContext) => R,
 ): R {
   const { parentURL } = context;
-  // `import.meta.resolve('./')` asks for a directory, even if it has an index file.
-  if (!parentURL?.startsWith('file:') || specifier.endsWith('/'))
-    return nextResolve(specifier, context);
-  if (!resolver) return nextResolve(toSourceSpecifier(specifier, parentURL), context);
-  const importer = fileURLToPath(parentURL);
-  const conditions = [...context.conditions];
-  const resolveFile = (path: string) =>
-    nextResolve(conditions.includes('require') ? path : pathToFileURL(path).href, context);
+  if (!parentURL?.startsWith('file:')) return nextResolve(specifier, context);
   const resolveFallback = (error: unknown) => {
-    const path = resolver.findFallback(specifier, importer, conditions);
-    if (path === undefined) throw error;
-    return resolveFile(path);
+    const importer = fileURLToPath(parentURL);
+    const conditions = [...context.conditions];
+    const path = resolver?.findFallback(specifier, importer, conditions);
+    if (path === undefined || isUrlLookup(error, specifier, importer)) throw error;
+    return nextResolve(conditions.includes('require') ? path : pathToFileURL(path).href, context);
   };
-  const projectFile = resolver.findProjectFile(specifier, importer);
-  if (projectFile !== undefined) return resolveFile(projectFile);
   try {
-    const result = nextResolve(specifier, context);
+    const result = nextResolve(toSourceSpecifier(specifier, parentURL), context);
     return result instanceof Promise ? (result.catch(resolveFallback) as R) : result;
   } catch (error) {
     return resolveFallback(error);
   }
+}
+
+/**
+ * Returns whether a failed resolution is for `import.meta.resolve`, which returns the URL in the
+ * error for a directory or a missing file. Node.js doesn't tell a hook who is asking, so this checks
+ * whether the module can call that function and has no import of the specifier.
+ */
+function isUrlLookup(error: unknown, specifier: string, importer: string): boolean {
+  if (!(error as { url?: unknown }).url) return false;
+  if (!statSync(importer, { throwIfNoEntry: false })?.isFile()) return false;
+  const source = readFileSync(importer, 'utf8');
+  if (!/\bimport\.meta\b(?!\.(?!resolve\b))/.test(source)) return false;
+  const imports = source.matchAll(/\b(?:from|import)[\s(]*(['"`])(.*?)\1/g);
+  return !Array.from(imports, (match) => match[2]).includes(specifier);
 }
 
 /** Maps a compiled file that doesn't exist, such as `./node.mjs`, to its source, `./node.mts`. */

@@ -22,8 +22,8 @@ const FILE_SPECIFIER = /^[./]/;
 const DECLARATION_FILE = /\.d\.[mc]?ts$/;
 
 /**
- * Resolves imports as the bundler does, for Node.js and Jest. Those hosts try `findProjectFile`, then
- * their own resolution, which applies their export conditions to packages, and then `findFallback`.
+ * Resolves imports as the bundler does, for Node.js and Jest. Those hosts try their own resolution
+ * first, so that loading maelstate never changes an import that works without it.
  */
 export class ImportResolver {
   readonly #Resolver: typeof ResolverFactory;
@@ -34,7 +34,7 @@ export class ImportResolver {
   }
 
   /** Resolves a project's relative imports, and the imports that `tsconfig.json` maps to files. */
-  findProjectFile(specifier: string, importer: string): string | undefined {
+  #findProjectFile(specifier: string, importer: string): string | undefined {
     const file = this.#resolveInProject(specifier, importer);
     return file && this.#isOnlyForTypes(file, specifier, importer) ? undefined : file;
   }
@@ -81,6 +81,8 @@ export class ImportResolver {
     importer: string,
     conditions: readonly string[],
   ): string | undefined {
+    const projectFile = this.#findProjectFile(specifier, importer);
+    if (projectFile !== undefined) return projectFile;
     const resolver = new this.#Resolver({ ...BUNDLER_OPTIONS, conditionNames: [...conditions] });
     const { path } = resolver.sync(dirname(importer), specifier);
     if (path !== undefined) return path;

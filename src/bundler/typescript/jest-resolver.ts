@@ -16,7 +16,7 @@ export function sync(specifier: string, options: ResolverOptions): string {
   // Jest passes only the importer's directory, but `tsconfig.json` applies to files.
   const importer = join(basedir, 'index.ts');
   try {
-    return defaultResolver(resolver.findProjectFile(specifier, importer) ?? specifier, options);
+    return defaultResolver(specifier, options);
   } catch (error) {
     const path = resolver.findFallback(specifier, importer, conditions);
     if (path === undefined) throw error;
