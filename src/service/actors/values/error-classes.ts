@@ -4,6 +4,9 @@
  * A class is identified by its lineage: its own name followed by the names of its ancestors, such as
  * `Throttled<HttpError<Error`. Classes with the same lineage are told apart by the length of their source code.
  * Editing or bundling a class can change that length. If no class has the stored length, the exported one is used.
+ *
+ * A bundler adds a suffix such as `$1` to a name that occurs twice in a bundle, and the next bundle may differ. The
+ * suffixes are therefore ignored, unless they are needed to tell two classes apart.
  */
 
 import type { Log } from '../../../node/api/log.ts';
@@ -80,21 +83,46 @@ export function findErrorPrototype({ lineage, sourceLength }: ErrorClassId): obj
   if (!isKnown && !scannedFor.has(lineage) && scannedFor.size < MAX_HEAP_SCANS) {
     scannedFor.add(lineage);
     // Even if a class with this lineage is exported, the error can belong to a library's class.
-    const advice = exportedPrototypes.has(lineage)
+    const [name] = removeSuffixes(lineage).split(SEPARATOR);
+    const advice = getVariants(lineage).some((variant) => exportedPrototypes.has(variant))
       ? 'The exported class of that name has changed since the error was stored, or the error belongs to another class.'
-      : `To avoid this, export ${names[0]} from the machine's module. If you call serve(), pass it the whole module (import * as).`;
-    const warning = `Scanning the heap for the error class "${names[0]}", which blocks the event loop. ${advice}`;
+      : `To avoid this, export ${name} from the machine's module. If you call serve(), pass it the whole module (import * as).`;
+    const warning = `Scanning the heap for the error class "${name}", which blocks the event loop. ${advice}`;
     [...scanLogs].at(-1)?.(warning, 'warning');
     registerLoadedClasses();
   }
   for (; !isBuiltIn(names); names.shift()) {
-    const candidates = prototypes.get(names.join(SEPARATOR));
-    const preferred = exportedPrototypes.get(names.join(SEPARATOR)) ?? candidates;
-    const [only] = preferred?.size === 1 ? preferred.values() : [];
-    const prototype = candidates?.get(sourceLength) ?? only;
+    const prototype = findInLineage(names.join(SEPARATOR), sourceLength);
     if (prototype) return prototype;
   }
   return getBuiltInErrorPrototype(names[0]);
+}
+
+function findInLineage(lineage: string, sourceLength: number): object | null | undefined {
+  const exact = prototypes.get(lineage)?.get(sourceLength);
+  if (exact) return exact;
+  const variants = getVariants(lineage);
+  const sameLength = variants
+    .map((variant) => getCandidates(variant).get(sourceLength))
+    .filter((prototype) => prototype !== undefined);
+  if (sameLength.length === 1 && sameLength[0]) return sameLength[0];
+  const preferred = [exportedPrototypes, prototypes]
+    .flatMap((known) => [[lineage], variants].map((lineages) => listPrototypes(known, lineages)))
+    .find((list) => list.length > 0);
+  return preferred?.length === 1 ? preferred[0] : undefined;
+}
+
+const listPrototypes = (
+  known: ReadonlyMap<string, { values(): Iterable<object | null> }>,
+  lineages: readonly string[],
+) => lineages.flatMap((lineage) => Array.from(known.get(lineage)?.values() ?? []));
+
+const removeSuffixes = (lineage: string) => lineage.replaceAll(/\$\d+(?=<|$)/g, '');
+
+/** Returns the known lineages that differ from this one at most in a bundler's suffixes. */
+function getVariants(lineage: string): string[] {
+  const original = removeSuffixes(lineage);
+  return [...prototypes.keys()].filter((known) => removeSuffixes(known) === original);
 }
 
 const isBuiltIn = (names: readonly string[]) =>
