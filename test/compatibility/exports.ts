@@ -180,3 +180,9 @@ export type {
   serve as serve_service,
 } from 'maelstate/service';
 export type { fast as fast_fast } from 'maelstate/fast';
+
+/** Released code passes the node of a `PlayedRun` to other functions, so its type can't widen. */
+export const getPlayedNode = ({
+  node,
+}: import('maelstate/testing').PlayedRun): import('maelstate/testing').VerifiedCluster['node'] =>
+  node;
