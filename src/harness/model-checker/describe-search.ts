@@ -46,10 +46,10 @@ export function listReductions(
 
 /** Describes each check that a complete search ran. */
 export function listChecks(
-  { program: { view } }: CheckerSettings,
+  { program: { view }, workload }: CheckerSettings,
   { ids, operations, model, finalReads, invariants }: PreparedSearch,
 ): string[] {
-  const { succeededCount } = model.clients;
+  const { succeededCount, hasReads } = model.clients;
   const schedule = invariants.defersFinalReads ? 'on some path' : 'after recovery';
   const checks = [
     `setup of ${formatCountedNoun(ids.length, 'node')}`,
@@ -57,6 +57,10 @@ export function listChecks(
     view?.settled && '`settled`',
     operations.length > 0 &&
       `replies to ${formatCountedNoun(operations.length, 'operation')} (${succeededCount} can succeed)`,
+    operations.length > 0 &&
+      workload.isShared &&
+      !hasReads &&
+      'no reads, so lost writes go unnoticed',
     finalReads && `final reads ${schedule} from every state`,
   ];
   return checks.filter((check) => typeof check === 'string');

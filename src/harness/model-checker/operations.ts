@@ -5,11 +5,14 @@ import {
   parseOperationText,
   suggestOperations,
 } from '../stepper/operation-text.ts';
+import { txnListAppendWorkload, txnRwRegisterWorkload } from '../workloads/builtin/transactions.ts';
 import type { Operation, Workload } from '../workloads/workload.ts';
+
+type MicroOperation = [type: string, key: unknown, value: unknown];
 
 /**
  * Returns the client operations to model-check. If `requested` is a number, generates that many
- * operations by cycling through the workload's operation types, starting with a write.
+ * operations by cycling through the workload's operation types, starting with a write and a read.
  *
  * @param scripted Operations that the initial script performs. They come first in the result.
  */
@@ -22,6 +25,12 @@ export function selectOperations(
   const parseText = (text: string) => parseOperationText(workload, text.split(' '));
   const scriptedOperations = scripted.map(parseText);
   if (typeof requested !== 'number') return [...scriptedOperations, ...requested.map(parseText)];
+  const writeType = getTransactionWriteType(workload);
+  if (writeType)
+    return [
+      ...scriptedOperations,
+      ...generateTransactions(writeType, requested, scriptedOperations),
+    ];
   const { reading, hasFinalOperations } = workload;
   const used = new Set(scripted);
   const suggest = (excluded: ReadonlySet<string>) =>
@@ -39,6 +48,50 @@ export function selectOperations(
     return parseText(text);
   });
   return [...scriptedOperations, ...generated];
+}
+
+/** Returns whether an operation reads data. A transaction can both read and write. */
+export function isRead(workload: Workload, { f, value }: Operation): boolean {
+  if (!getTransactionWriteType(workload)) return workload.reading?.has(f) === true;
+  return (value as MicroOperation[]).some(([type]) => type === 'r');
+}
+
+/** Returns whether an operation may modify data. */
+export function isWrite(workload: Workload, operation: Operation): boolean {
+  if (!getTransactionWriteType(workload)) return !isRead(workload, operation);
+  return (operation.value as MicroOperation[]).some(([type]) => type !== 'r');
+}
+
+/** Returns the name of the write micro-operation if the workload has only Elle's transactions. */
+function getTransactionWriteType({ operations }: Workload): string | undefined {
+  const { txn, ...others } = operations;
+  if (!txn || Object.keys(others).length > 0) return undefined;
+  if (txn === txnListAppendWorkload.operations['txn']) return 'append';
+  return txn === txnRwRegisterWorkload.operations['txn'] ? 'w' : undefined;
+}
+
+/**
+ * Generates a write, a read, and then transactions that do both. All use one key, because a few
+ * random transactions rarely read what another one wrote.
+ */
+function generateTransactions(
+  writeType: string,
+  count: number,
+  scripted: readonly Operation[],
+): Operation[] {
+  const earlier = scripted.flatMap(({ value }) => value as MicroOperation[]);
+  const key = earlier[0]?.[1] ?? 0;
+  // The checker requires the values that are written to a key to be unique.
+  let lastValue = Math.max(
+    0,
+    ...earlier.map(([, , value]) => (typeof value === 'number' ? value : 0)),
+  );
+  const read = ['r', key, null];
+  return Array.from({ length: count }, (_, index) => {
+    if (index === 1) return { f: 'txn', value: [read] };
+    const write = [writeType, key, ++lastValue];
+    return { f: 'txn', value: index === 0 ? [write] : [read, write] };
+  });
 }
 
 /**

@@ -9,6 +9,7 @@ import { Worker } from '../../runner/worker.ts';
 import type { Operation, Workload } from '../../workloads/workload.ts';
 import type { TransitionFunction } from '../model/transition-function.ts';
 import type { NodeTransition } from '../model/node-transition.ts';
+import { isRead, isWrite } from '../operations.ts';
 import { PairCache, StringInterner } from '../search/interning.ts';
 import type { ClientModel } from '../search/state-search.ts';
 import type { Violation } from './violation.ts';
@@ -45,8 +46,11 @@ type OperationStatus = null | {
 /** The inconclusive findings that only mean that a short history has nothing more to check. */
 const NOTHING_TO_CHECK = new Set(['nothing added', 'empty-transaction-graph']);
 
-/** The errors with which a correct node rejects a conditional write, such as `cas`. */
+/** The errors with which a correct node rejects a `cas`, or a read of a missing key. */
 const UNMET_CONDITIONS = new Set<unknown>(['precondition-failed', 'key-does-not-exist']);
+
+const hasUnmetCondition = (status: OperationStatus) =>
+  UNMET_CONDITIONS.has([status?.end?.error].flat()[0]);
 
 /**
  * Models the clients and interns their histories. ID 0 is the empty history. Clients perform each
@@ -73,6 +77,10 @@ export class ClientHistories implements ClientModel {
   readonly #succeeded = new Set<number>();
   /** The indices of the operations that failed with one of `UNMET_CONDITIONS` in some history. */
   readonly #conditional = new Set<number>();
+  /** Whether a read has returned a value or reported a missing key. */
+  #hasReadResult = false;
+  /** The same for reads that began after a successful write. `undefined` until one has ended. */
+  #hasReadResultAfterWrite: boolean | undefined;
   /** The checker's reason for not deciding a history in which an operation succeeded. */
   #inconclusive: string | undefined;
 
@@ -221,11 +229,34 @@ export class ClientHistories implements ClientModel {
     const isReadOnly =
       !writes.some((index) => this.#succeeded.has(index)) &&
       writes.some((index) => !this.#conditional.has(index));
-    return isReadOnly ? 'no write succeeded in any execution' : undefined;
+    if (isReadOnly) return 'no write succeeded in any execution';
+    if (this.#workload.hasFinalOperations && !hasFinalReads && writes.length > 0)
+      return "the workload's final operations depend on the history, so they didn't run";
+    if (hasFinalReads || !this.hasReads) return undefined;
+    if (!this.#hasReadResult) return 'no read succeeded in any execution';
+    return this.#hasReadResultAfterWrite === false
+      ? 'no read succeeded after a write in any execution'
+      : undefined;
+  }
+
+  /** Whether any operation, including the final reads, reads data. */
+  get hasReads(): boolean {
+    return this.operations.some((operation) => isRead(this.#workload, operation));
   }
 
   #isWrite(operation: number): boolean {
-    return !this.#workload.reading?.has(this.operations[operation]!.f);
+    return isWrite(this.#workload, this.operations[operation]!);
+  }
+
+  #recordReads(statuses: readonly OperationStatus[]): void {
+    const isSuccessfulWrite = (index: number) =>
+      this.#isWrite(index) && statuses[index]?.end?.type === 'ok';
+    for (const [index, status] of statuses.entries()) {
+      if (!status?.end || !isRead(this.#workload, this.operations[index]!)) continue;
+      const hasResult = status.end.type === 'ok' || hasUnmetCondition(status);
+      this.#hasReadResult ||= hasResult;
+      if (status.after.some(isSuccessfulWrite)) this.#hasReadResultAfterWrite ||= hasResult;
+    }
   }
 
   #check(statuses: readonly OperationStatus[]): Violation | undefined {
@@ -238,8 +269,9 @@ export class ClientHistories implements ClientModel {
       .slice(0, this.#firstFinalIndex)
       .flatMap((status, index) => (status?.end?.type === 'ok' ? index : []));
     for (const [index, status] of statuses.entries()) {
-      if (UNMET_CONDITIONS.has([status?.end?.error].flat()[0])) this.#conditional.add(index);
+      if (hasUnmetCondition(status)) this.#conditional.add(index);
     }
+    this.#recordReads(statuses);
     const hasWrite = succeeded.some((index) => this.#isWrite(index));
     const problem = findings.find(({ type }) => !NOTHING_TO_CHECK.has(type))?.problem;
     if (problem === undefined || (!hasWrite && this.#workload.hasFinalOperations))
