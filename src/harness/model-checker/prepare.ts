@@ -29,7 +29,6 @@ import { type PermutedFingerprints, Symmetry } from './model/symmetry.ts';
  * finer one if necessary.
  */
 export interface SearchMode extends NodeMode {
-  /** Whether the clock is part of a node's state. Required if nodes read the clock. */
   countsTime: boolean;
   /**
    * Whether to merge repeated timer messages even if that can lose one. See
@@ -61,7 +60,6 @@ export function prepareSearch(
       "The model checker doesn't support durable actors. Test them with `maelstate test -w actors --simulate --bin FILE` instead.",
     );
   }
-  const { countsTime, mergesMore } = mode;
   const { links, script } = bounds;
   const view = program.view && validateView(program.view);
   const [start = `start ${bounds.nodeCount}`, ...scriptSteps] = parseScenario(script ?? '');
@@ -75,12 +73,22 @@ export function prepareSearch(
   }
   const { nodes, topology } = stepper;
   const ids = nodes.map(({ id }) => id);
+  // Without the clock, the script might not be possible in the model.
+  const countsTime =
+    mode.countsTime || (scriptSteps.length > 0 && nodes.some(({ clockReads }) => clockReads));
   // Each node gets its own module instance, as it would in a separate process.
   const programs = ids.map(() => program.another?.() ?? program);
   const create = (node: number, nodeProgram = programs[node]!) => {
     const id = ids[node]!;
     const requests = [createInitRequest(id, ids), workload.setUp?.(id, topology) ?? []].flat();
-    return new ModelNode(id, node + 1, nodeProgram, requests, mode, workload.replies);
+    return new ModelNode(
+      id,
+      node + 1,
+      nodeProgram,
+      requests,
+      { ...mode, countsTime },
+      workload.replies,
+    );
   };
   const symmetry = view?.symmetry && new Symmetry(view, ids.length);
   const transitions = new TransitionFunction((node) => create(node), view, countsTime, symmetry);
@@ -91,7 +99,7 @@ export function prepareSearch(
     getMessageClass: (message) => transitions.getMessageClass(message),
     expireReusedIds: (waiting, sent) => transitions.expireReusedIds(waiting, sent),
     isBounded: () => bounds.timers === undefined && transitions.hasTimers,
-    mergesMore,
+    mergesMore: mode.mergesMore,
   });
   const operations = selectOperations(
     workload,
@@ -136,7 +144,8 @@ export function prepareSearch(
   /** Returns the finer mode that the nodes' behavior so far requires, if this one is too coarse. */
   const getRequiredMode = (): SearchMode | undefined => {
     const { usage } = transitions;
-    if (usage.has('clock') && !countsTime) return { ...mode, countsTime: true };
+    if ((usage.has('clock') || countsTime) && !mode.countsTime)
+      return { ...mode, countsTime: true };
     if (usage.has('actor IDs') && !mode.countsActorIds) return { ...mode, countsActorIds: true };
     if (usage.has('mutation')) return { ...mode, countsSharing: true };
     const needsRealIds = usage.has('message IDs') || (usage.has('requests') && !canRenumber);

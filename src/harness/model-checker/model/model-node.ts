@@ -35,6 +35,8 @@ export type NodeUsage = 'clock' | 'random' | 'requests' | 'message IDs' | 'actor
 
 /** The optional parts of a node's state. */
 export interface NodeMode extends IdCounters {
+  /** Whether the clock is part of a node's state. Required if nodes read the clock. */
+  countsTime?: boolean;
   /** Which properties refer to the same object. This matters only if objects change in place. */
   countsSharing?: boolean;
 }
@@ -65,6 +67,7 @@ export class ModelNode {
   readonly #clock = new SimulatedClock();
   #root: AnyActorRef | undefined;
   #starts = 0;
+  #skewMs = 0;
   #setup: NodeSetup | undefined;
   /** The number of the event during which each timer was set. */
   readonly #turns = new WeakMap<PausableTimer, number>();
@@ -107,6 +110,7 @@ export class ModelNode {
       id,
       program,
       clock: this.#clock,
+      getSkewMs: () => this.#skewMs,
       generateSeed: () => seed + 10 * (this.#starts - 1),
       disk: this.#disk,
       soon,
@@ -296,7 +300,11 @@ export class ModelNode {
   #start({ isEmpty = false, isInitOnly = false }): void {
     if (isEmpty) this.#disk?.erase();
     this.isSetupHeld = isInitOnly;
-    this.#clock.jumpTo(START_INTERVAL_MS * NANOSECONDS_PER_MS * this.#starts++);
+    const startMs = START_INTERVAL_MS * this.#starts++;
+    this.#clock.jumpTo(startMs * NANOSECONDS_PER_MS);
+    // The last run may have been longer than the interval. Its length must not affect `incarnation`
+    // unless it is part of the state.
+    if (!this.#mode.countsTime) this.#skewMs = startMs - this.#clock.now() / NANOSECONDS_PER_MS;
     this.#setup = new NodeSetup(this.id, this.#requests, getReplyValidator(this.#replySchemas));
     this.#node.start();
     this.#continueSetup();

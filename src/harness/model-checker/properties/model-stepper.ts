@@ -1,6 +1,7 @@
 import { BaseStepper, type NodeStep } from '../../stepper/base-stepper.ts';
 import { drainGenerator, type Turns } from '../../stepper/turns.ts';
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
+import { NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { LocalNodeState, NodeTransition } from '../model/node-transition.ts';
 import type { ClientHistories } from './client-histories.ts';
@@ -8,6 +9,10 @@ import type { ClusterModel } from '../search/state-search.ts';
 
 /** Maximum number of deliveries per round. Remaining messages are delivered in the next round. */
 const MAX_DELIVERIES = 1000;
+
+/** Adds two times with the precision of a node's clock. */
+const addMs = (a: number, b: number) =>
+  Math.round((a + b) * NANOSECONDS_PER_MS) / NANOSECONDS_PER_MS;
 
 /** The models of the nodes, the network, and the clients. */
 export type Model = ClusterModel & { clients: ClientHistories };
@@ -23,10 +28,8 @@ export class ModelStepper extends BaseStepper<number> {
   readonly #model: Model;
   readonly #cluster: Int32Array;
   #requestCount = 0;
-  /** The time since a client began to wait for a final read, in milliseconds. */
-  #now = 0;
-  /** When each timer of each node is due. Tracked only after a client has begun to wait. */
-  #dueTimes: number[][] | undefined;
+  /** See `remainingTimes`. */
+  #remainingTimes: number[][] | undefined;
 
   /**
    * @param cluster The node state IDs, followed by the network ID, the history ID, and any other
@@ -46,6 +49,14 @@ export class ModelStepper extends BaseStepper<number> {
     return this.#cluster;
   }
 
+  /**
+   * The milliseconds until each timer of each node is due. States usually don't record them, so they
+   * are tracked from the first use of this property, when each timer has its whole delay left.
+   */
+  get remainingTimes(): number[][] {
+    return (this.#remainingTimes ??= this.nodeIds.map((_, node) => this.#getRemainingTimes(node)));
+  }
+
   get #history(): number {
     return this.#cluster[this.nodeIds.length + 1]!;
   }
@@ -61,7 +72,8 @@ export class ModelStepper extends BaseStepper<number> {
     const { hasFailed, failure } = behavior.states[transition.next]!;
     // As in a replay, invariants apply only within the bounds, but a failure ends the run.
     if (hasFailed) this.failure ??= failure;
-    if (this.#dueTimes) this.#dueTimes[node] = this.#getDueTimes(node, transition);
+    if (this.#remainingTimes)
+      this.#remainingTimes[node] = this.#getRemainingTimes(node, transition);
     cluster[history] = clients.getNextHistory(cluster[history] as number, event, transition);
     this.waiting = behavior.expireReusedIds(this.waiting, transition.sent);
     behavior.sent.appendTo(this.waiting, transition.sent);
@@ -83,8 +95,8 @@ export class ModelStepper extends BaseStepper<number> {
   }
 
   /**
-   * Runs one fault-free round: recovers from faults, fires the oldest enabled timer of each node,
-   * and delivers the resulting messages. States don't record the remaining time of timers.
+   * Runs one fault-free round: recovers from faults, fires the oldest enabled timer of each node
+   * whatever its delay, and delivers the resulting messages.
    *
    * @returns whether a node has failed
    */
@@ -94,6 +106,14 @@ export class ModelStepper extends BaseStepper<number> {
       const [timer] = this.#getNodeState(node).timers;
       if (timer !== undefined) this.applyEvent(timer);
     }
+    if (this.waiting.length > 0) this.deliverAll();
+    return this.hasFailed;
+  }
+
+  /** Like `runRound`, but fires timers only when they are due, as live nodes do. */
+  runTimedRound(): boolean {
+    this.recover();
+    drainGenerator(this.passTime(this.roundMs));
     if (this.waiting.length > 0) this.deliverAll();
     return this.hasFailed;
   }
@@ -114,24 +134,39 @@ export class ModelStepper extends BaseStepper<number> {
   }
 
   protected get nextTimerMs(): number {
-    this.#dueTimes ??= this.nodeIds.map((_, node) => this.#getDueTimes(node));
-    return Math.min(...this.#dueTimes.flat()) - this.#now;
+    return Math.min(...this.remainingTimes.flat());
   }
 
   protected *passTime(ms: number): Turns {
-    const [start, dueTimes] = [this.#now, this.#dueTimes!];
-    for (const node of this.nodeIds.keys()) {
-      this.#now = start;
-      for (let count = 0; count < MAX_DELIVERIES; count++) {
-        const dueAt = Math.min(...dueTimes[node]!);
-        if (dueAt > start + ms) break;
-        this.#now = Math.max(this.#now, dueAt);
-        const place = dueTimes[node]!.indexOf(dueAt) + 1;
-        this.applyNodeStep(this.nodeIds[node]!, { verb: 'fire', place });
-      }
-    }
-    this.#now = start + ms;
+    for (const node of this.nodeIds.keys()) this.#fireDueTimers(node, ms, MAX_DELIVERIES);
     yield;
+  }
+
+  /**
+   * Lets time pass on a node, and fires up to `limit` timers, each as its own event.
+   *
+   * @returns the milliseconds that passed after the last of them
+   */
+  #fireDueTimers(node: number, ms: number, limit = Infinity): number {
+    let restMs = ms;
+    for (let count = 0; count < limit; count++) {
+      const times = this.remainingTimes[node]!;
+      const nextMs = Math.min(...times);
+      if (times.length === 0 || nextMs > restMs) break;
+      restMs = addMs(restMs, -Math.max(0, nextMs));
+      this.#fire(node, times.indexOf(nextMs) + 1);
+    }
+    this.#countDown(node, restMs);
+    return restMs;
+  }
+
+  #fire(node: number, place: number): void {
+    this.#countDown(node, Math.max(0, this.remainingTimes[node]![place - 1] ?? 0));
+    this.applyEvent(this.#model.behavior.internEvent(node, { verb: 'fire', place }));
+  }
+
+  #countDown(node: number, ms: number): void {
+    this.remainingTimes[node] = this.remainingTimes[node]!.map((time) => addMs(time, -ms));
   }
 
   protected *deliverWaiting(): Turns {
@@ -139,11 +174,11 @@ export class ModelStepper extends BaseStepper<number> {
     yield;
   }
 
-  /** Returns when each timer of a node is due. Timers that `transition` kept have their old time. */
-  #getDueTimes(node: number, transition?: NodeTransition): number[] {
+  /** Returns the remaining time of a node's timers. Those that `transition` kept are unchanged. */
+  #getRemainingTimes(node: number, transition?: NodeTransition): number[] {
     return this.#getNodeState(node).timerDelays.map((delayMs, index) => {
       const origin = transition?.timerOrigins[index] ?? -1;
-      return this.#dueTimes?.[node]![origin] ?? this.#now + delayMs;
+      return this.#remainingTimes?.[node]![origin] ?? delayMs;
     });
   }
 
@@ -177,8 +212,21 @@ export class ModelStepper extends BaseStepper<number> {
       this.applyEvent(event);
   }
 
-  applyNodeStep(id: EndpointId, choice: NodeStep): void {
-    this.applyEvent(this.#model.behavior.internEvent(parseNodeIndex(id), choice));
+  /**
+   * The effect of `pass` and `fire` depends on the remaining times, which a cached transition
+   * doesn't account for. These steps therefore become events that each fire a specific timer.
+   */
+  applyNodeStep(id: EndpointId, step: NodeStep): void {
+    const { behavior } = this.#model;
+    const node = parseNodeIndex(id);
+    if (step.verb === 'fire' && step.place) this.#fire(node, step.place);
+    else if (step.verb === 'fire')
+      this.#fireDueTimers(node, Math.max(0, Math.min(...this.remainingTimes[node]!)));
+    else if (step.verb === 'pass' && step.ms !== undefined && !step.isPause) {
+      const ms = this.#fireDueTimers(node, step.ms);
+      if (behavior.countsTime && ms > 0)
+        this.applyEvent(behavior.internEvent(node, { verb: 'pass', ms }));
+    } else this.applyEvent(behavior.internEvent(node, step));
   }
 
   protected arrive(message: number): void {
