@@ -13,7 +13,7 @@ interface SearchFacts {
 /** Describes each simplification that a search made. */
 export function listReductions(
   { program, bounds }: CheckerSettings,
-  { sendsOnStart, model, finalReads }: PreparedSearch,
+  { sendsOnStart, model, finalReads, invariants }: PreparedSearch,
   { hasRemovedMessages, hasMergedStates }: SearchFacts,
 ): string[] {
   const { behavior, networks } = model;
@@ -36,6 +36,8 @@ export function listReductions(
       'Clocks advance in large steps, so most instants between two timers are skipped',
     finalReads?.hasWaited === true &&
       'Final reads run in one order and without faults (add a read to --operations to explore all orders)',
+    (finalReads?.ignoresDueTimes || (invariants.defersFinalReads && behavior.delays.size > 1)) &&
+      'Recovery can fire a timer early, even one that is always restarted before it is due (`maelstate test --simulate` tests this)',
     (bounds.kills > 0 || /^\s*kill /m.test(bounds.script ?? '')) &&
       'A killed node restarts an hour after its last start, so quick restarts are not explored',
     program.stores &&

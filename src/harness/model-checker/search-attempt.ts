@@ -119,7 +119,8 @@ export class SearchAttempt {
         return this.#refineOrDoubt(
           `a suspected violation did not reproduce on replay (${violation.text})`,
         );
-      invariants.defersFinalReads = true;
+      if (violation.needsDueTimes) finalReads.ignoresDueTimes = true;
+      else invariants.defersFinalReads = true;
       state--; // Recheck this state, because it may violate another invariant.
     }
   }

@@ -34,6 +34,8 @@ export class TransitionFunction {
   readonly usage = new Set<NodeUsage>();
   /** Whether any node has set a timer, which lets it resend a message indefinitely. */
   hasTimers = false;
+  /** The delays of all timers so far. */
+  readonly delays = new Set<number>();
   readonly countsTime: boolean;
   /** The symmetry reduction, if the view enables it. */
   readonly symmetry: Symmetry | undefined;
@@ -325,6 +327,7 @@ export class TransitionFunction {
   #internState(modelNode: ModelNode, node: number, before: number, event: number): number {
     const { viewId, failure } = this.#observe(modelNode, before);
     const { id, snapshot, memory, now, remainingTimes, timers } = modelNode;
+    for (const { delayMs } of timers) this.delays.add(delayMs);
     const time = this.countsTime && [remainingTimes, !this.#view?.counts && now];
     const stateParts = [id, failure, memory, time];
     const outline = this.#createOutline(modelNode, stateParts);

@@ -12,12 +12,15 @@ import type { Violation } from './violation.ts';
 export class FinalReadChecker {
   /** Whether a final read has needed a message or a timer. */
   hasWaited = false;
+  /** Whether recovery with timers that fire only when they are due has given no clear result. */
+  ignoresDueTimes = false;
   readonly #model: Model;
   readonly #nodeIds: readonly EndpointId[];
   readonly #timeoutMs: number;
   readonly #states = new TupleInterner();
   /** The outcome of recovery from each state. */
   readonly #outcomes = new Map<unknown, Violation | undefined>();
+  readonly #timedOutcomes = new Map<unknown, TimedViolation | undefined>();
 
   /** @param timeoutMs How long a client waits for a reply. */
   constructor(model: Model, nodeIds: readonly EndpointId[], timeoutMs: number) {
@@ -39,7 +42,29 @@ export class FinalReadChecker {
   /** Checks final reads that are sent after a run without faults. See `runToCompletion`. */
   checkAfterRecovery(cluster: Int32Array): Violation | undefined {
     const recovery = new Recovery(this, new ModelStepper(this.#model, cluster, this.#nodeIds));
-    return drainGenerator(runToCompletion(recovery, this.#outcomes));
+    return (
+      drainGenerator(runToCompletion(recovery, this.#outcomes)) ??
+      this.#checkAfterTimedRecovery(cluster)
+    );
+  }
+
+  /**
+   * `Recovery` fires each timer in turn, including one that is always restarted before it is due.
+   * This check finds nodes that depend on such a timer. Its evidence is a cycle, so it doesn't
+   * apply to nodes that read the clock.
+   */
+  #checkAfterTimedRecovery(cluster: Int32Array): Violation | undefined {
+    const { delays, countsTime } = this.#model.behavior;
+    if (delays.size < 2) return undefined;
+    this.ignoresDueTimes ||= countsTime;
+    if (this.ignoresDueTimes) return undefined;
+    const stepper = new ModelStepper(this.#model, cluster, this.#nodeIds);
+    stepper.recover();
+    const recovery = new TimedRecovery(this, stepper);
+    const outcome = drainGenerator(runToCompletion(recovery, this.#timedOutcomes));
+    if (outcome?.isRepeating) return { ...outcome.violation, needsDueTimes: true };
+    this.ignoresDueTimes = outcome !== undefined;
+    return undefined;
   }
 
   /** Returns an ID that is equal for equivalent cluster states. */
@@ -74,6 +99,38 @@ class Recovery implements CompletableCluster<Violation> {
   *ask(): Turns<Violation | undefined> {
     yield;
     return getFailure(this.#stepper) ?? this.#checker.checkNow(this.#stepper.cluster);
+  }
+}
+
+interface TimedViolation {
+  violation: Violation;
+  /** Whether the cluster is in a cycle, so that running longer can't help. */
+  isRepeating: boolean;
+}
+
+/** Like `Recovery`, but timers fire only when they are due. */
+class TimedRecovery implements CompletableCluster<TimedViolation> {
+  readonly #checker: FinalReadChecker;
+  readonly #stepper: ModelStepper;
+
+  constructor(checker: FinalReadChecker, stepper: ModelStepper) {
+    this.#checker = checker;
+    this.#stepper = stepper;
+  }
+
+  get state(): string {
+    const { cluster, remainingTimes } = this.#stepper;
+    return `${this.#checker.intern(cluster)} ${remainingTimes.join()}`;
+  }
+
+  runRound(): boolean {
+    return this.#stepper.runTimedRound();
+  }
+
+  *ask(isRepeating: boolean): Turns<TimedViolation | undefined> {
+    yield;
+    const violation = getFailure(this.#stepper) ?? this.#checker.checkNow(this.#stepper.cluster);
+    return violation && { violation, isRepeating };
   }
 }
 

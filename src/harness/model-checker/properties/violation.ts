@@ -9,4 +9,6 @@ export interface Violation {
    */
   kind: 'node' | 'history' | 'deadlock' | 'wait' | 'loop';
   text: string;
+  /** Whether it appears only if timers fire when they are due. See `FinalReadChecker`. */
+  needsDueTimes?: boolean;
 }
