@@ -1,7 +1,7 @@
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import { validateView } from '../cluster/simulated-node/validate-view.ts';
+import { hasInvariants, validateView } from '../cluster/simulated-node/validate-view.ts';
 import { createInitRequest } from '../cluster/node-setup.ts';
 import { getReplyTimeoutMs } from '../runner/worker.ts';
 import { parseScenario } from '../player/branches.ts';
@@ -78,6 +78,7 @@ export function prepareSearch(
     mode.countsTime || (scriptSteps.length > 0 && nodes.some(({ clockReads }) => clockReads));
   // Each node gets its own module instance, as it would in a separate process.
   const programs = ids.map(() => program.another?.() ?? program);
+  const checkedView = view && hasInvariants(view) ? view : undefined;
   const create = (node: number, nodeProgram = programs[node]!) => {
     const id = ids[node]!;
     const requests = [createInitRequest(id, ids), workload.setUp?.(id, topology) ?? []].flat();
@@ -88,6 +89,7 @@ export function prepareSearch(
       requests,
       { ...mode, countsTime },
       workload.replies,
+      checkedView,
     );
   };
   const symmetry = view?.symmetry && new Symmetry(view, ids.length);
@@ -139,6 +141,7 @@ export function prepareSearch(
     finalReads.length > 0
       ? new FinalReadChecker(model, ids, getReplyTimeoutMs(workload))
       : undefined;
+  const invariants = new Invariants({ model, view, finalReads: finalReadChecker });
   // After a restart, real IDs repeat. The other cases would need more bookkeeping in the replay.
   const canRenumber = bounds.kills === 0 && scriptSteps.length === 0 && !stubborn;
   /** Returns the finer mode that the nodes' behavior so far requires, if this one is too coarse. */
@@ -163,11 +166,11 @@ export function prepareSearch(
     finalReads: finalReadChecker,
     operations: operations.map((operation) => formatOperationText(workload, operation)),
     createSearch: (obsolete?: ObsoleteMessages) =>
-      new StateSearch(model, cluster, bounds, stubborn, obsolete),
+      new StateSearch(model, cluster, bounds, stubborn, obsolete, invariants.findStepViolation),
     /** Returns a search without faults or a timer bound. `from` has no fault counts. */
     createFaultFreeSearch: (from: Int32Array) =>
       new StateSearch(model, Int32Array.from([...from, 0]), NO_FAULTS, stubborn),
-    invariants: new Invariants({ model, view, finalReads: finalReadChecker }),
+    invariants,
   };
 }
 

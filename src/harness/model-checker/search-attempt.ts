@@ -100,7 +100,10 @@ export class SearchAttempt {
       if (requiredMode) return this.#retryWith({ mode: requiredMode });
       if (state === search.count) return yield* this.#checkCompleteSearch();
       if (deadlock && state > MAX_STATES_TO_SHORTEN) return { result: deadlock };
-      const violation = invariants.findViolation(this.#readCluster(state));
+      const violation: Violation | undefined =
+        search.stepViolation?.state === state
+          ? { kind: 'node', text: search.stepViolation.text }
+          : invariants.findViolation(this.#readCluster(state));
       if (!violation && state !== nextValidation) continue;
       if (state === nextValidation) nextValidation *= 2;
       const retry = yield* this.#retryIfUnsound();

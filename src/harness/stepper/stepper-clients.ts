@@ -66,6 +66,11 @@ export class StepperClients {
     return this.#pendingRequests.length + setups.length;
   }
 
+  /** Returns whether a client exists. A client is created for its first request. */
+  has(client: EndpointId): boolean {
+    return client === SETUP_CLIENT || this.#connections.has(client);
+  }
+
   getNodeForProcess(process: number): EndpointId {
     return this.#nodes[process] ?? '';
   }

@@ -361,7 +361,11 @@ export class Stepper extends BaseStepper<StepperMessage> {
     for (const [index, id] of ids.entries()) {
       this.nodes.push(
         this.subject.createNode(id, index + 1, {
-          soon: (callback) => this.#turns.defer(callback),
+          soon: (callback) =>
+            this.#turns.defer(() => {
+              this.#checkInvariants(); // A callback, such as a disk sync, is a step of its own.
+              callback();
+            }),
           send: (message) => this.#send(message),
           log: (node, text) => this.effects.push({ type: 'logged', node, text }),
           stopped: (node, finding) => {
@@ -392,7 +396,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   #send(message: Message): void {
-    const violation = findDestViolation(message, this.nodeIds);
+    const violation = findDestViolation(message, this.nodeIds, (id) => this.clients.has(id));
     if (violation && !this.clients.violations.some(({ name }) => name === violation.name))
       this.clients.violations.push(violation);
     if (this.clients.receive(message)) return;

@@ -55,9 +55,13 @@ export function createNodeMessageValidator(isEndpoint: (id: EndpointId) => boole
   };
 }
 
-/** Returns the violation if a message isn't addressed to a node, a service, or a client ID. */
-export function findDestViolation({ src, dest }: Message, nodeIds: readonly EndpointId[]) {
-  const isKnown = nodeIds.includes(dest) || isService(dest) || /^c\d+$/.test(dest);
+/** Returns the violation if a message isn't addressed to a node, a service, or a client. */
+export function findDestViolation(
+  { src, dest }: Message,
+  nodeIds: readonly EndpointId[],
+  isClient = (id: EndpointId) => /^c\d+$/.test(id),
+) {
+  const isKnown = nodeIds.includes(dest) || isService(dest) || isClient(dest);
   return isKnown ? undefined : withShortName(createDestViolation(src, dest));
 }
 

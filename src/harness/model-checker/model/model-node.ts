@@ -1,6 +1,7 @@
 import type { AnyActorRef } from 'xstate';
 import type { NodeProgram } from '../../../node/api/define-node.ts';
 import { UNOBSERVED_MSG_ID } from '../../../node/api/reply.ts';
+import type { NodeView, View } from '../../../node/api/view.ts';
 import { isEventDriven } from '../../../node/xstate/actor-state.ts';
 import { getParentActor } from '../../../node/xstate/internals.ts';
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
@@ -9,6 +10,7 @@ import type { PausableTimer } from '../../cluster/time/pausable-clock.ts';
 import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
 import { type IdCounters, SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
 import { serializeState, WithSharing } from '../../cluster/simulated-node/serialize-state.ts';
+import { captureView } from '../../cluster/simulated-node/view-checks.ts';
 import { consumeNodeMicrotaskFlag } from '../../cluster/sandbox/async-sandbox.ts';
 import { getCurrentSandbox, runInSandbox } from '../../cluster/sandbox/sandbox.ts';
 import { createNodeStoppedFinding } from '../../cluster/simulated-node/invariant-monitor.ts';
@@ -61,6 +63,7 @@ export class ModelNode {
   readonly #requests: readonly Body[];
   readonly #replySchemas: Workload['replies'];
   readonly #mode: NodeMode;
+  readonly #view: View<never> | undefined;
   readonly #code: CodeIdentities;
   readonly #node: SimulatedNode;
   readonly #disk: MemoryDisk | undefined;
@@ -89,8 +92,13 @@ export class ModelNode {
   failure: string | undefined;
   /** For each timer, its index before the last event, or -1 if that event set it. */
   timerOrigins: readonly number[] = [];
+  /** The node's view before each disk sync, other callback, or setup request of the last event. */
+  intermediateViews: NodeView[] = [];
 
-  /** @param requests The setup requests to deliver on every start, beginning with `init`. */
+  /**
+   * @param requests The setup requests to deliver on every start, beginning with `init`.
+   * @param view The view for `intermediateViews`, which is empty without one.
+   */
   constructor(
     id: EndpointId,
     seed: number,
@@ -98,12 +106,14 @@ export class ModelNode {
     requests: readonly Body[],
     mode: NodeMode = {},
     replySchemas: Workload['replies'] = NO_REPLY_SCHEMAS,
+    view?: View<never>,
   ) {
     const soon = (callback: () => void) => this.#pendingCallbacks.push(callback);
     this.#program = program;
     this.#requests = requests;
     this.#replySchemas = replySchemas;
     this.#mode = mode;
+    this.#view = view;
     this.#code = new CodeIdentities(program);
     this.#disk = program.stores ? new MemoryDisk(soon) : undefined;
     this.#node = new SimulatedNode({
@@ -216,6 +226,7 @@ export class ModelNode {
   handle(event: NodeEvent): Message[] {
     this.#turn++;
     this.#sent = [];
+    this.intermediateViews = [];
     this.usage.clear();
     consumeNodeMicrotaskFlag(); // Discard promise jobs that other code created.
     const earlierTimers = [...this.#timers];
@@ -316,6 +327,7 @@ export class ModelNode {
     const takeRequest = () =>
       this.isSetupHeld && setup?.pendingType !== 'init' ? undefined : setup?.takeRequest();
     for (let body = takeRequest(); body; body = takeRequest()) {
+      this.#recordView();
       this.#node.deliver(SETUP_CLIENT, body);
       this.#endTurn();
     }
@@ -327,8 +339,15 @@ export class ModelNode {
   }
 
   #endTurn(): void {
-    for (let next = this.#pendingCallbacks.shift(); next; next = this.#pendingCallbacks.shift())
+    for (let next = this.#pendingCallbacks.shift(); next; next = this.#pendingCallbacks.shift()) {
+      this.#recordView();
       next();
+    }
+  }
+
+  #recordView(): void {
+    const { snapshot } = this;
+    if (this.#view && snapshot) this.intermediateViews.push(captureView(this.#view, snapshot));
   }
 }
 

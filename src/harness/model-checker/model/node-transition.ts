@@ -27,6 +27,8 @@ export interface NodeTransition {
   clientReplies: readonly Message[];
   /** For each timer of the next state, its index in the previous state, or -1 if it is new. */
   timerOrigins: readonly number[];
+  /** The IDs of the other views that the node had on the way, such as before a disk sync. */
+  intermediateViewIds: readonly number[];
   /** The features that the node used. */
   usage: readonly NodeUsage[];
   /** Whether `getTransition` has returned the transition. */

@@ -17,6 +17,9 @@ import type { Symmetry } from './symmetry.ts';
  */
 const MAX_CACHED_NODES = 5000;
 
+/** The index of a stopped node's view in `TransitionFunction.views`. */
+export const STOPPED_VIEW_ID = 0;
+
 /**
  * The memoized transition function of the nodes. A transition depends only on the node's state and
  * the event, so each pair runs once on the real machine and is then cached. States, events, and
@@ -24,7 +27,7 @@ const MAX_CACHED_NODES = 5000;
  */
 export class TransitionFunction {
   readonly states: LocalNodeState[] = [];
-  /** The distinct node views. Index 0 is the view of a stopped node. */
+  /** The distinct node views. */
   readonly views: NodeView[] = [];
   /** Interns the lists of messages that a node sends in one transition. ID 0 is the empty list. */
   readonly sent = new TupleInterner();
@@ -221,7 +224,21 @@ export class TransitionFunction {
     const id = this.#transitions.length;
     const { timerOrigins } = node;
     const usage = [...node.usage];
-    const transition = { id, next, sent, clientReplies, timerOrigins, usage, isTaken: false };
+    const intermediateViewIds = node.intermediateViews
+      .map((view) => this.#internNodeView(view))
+      .filter(
+        (viewId) => viewId !== this.states[state]!.viewId && viewId !== this.states[next]!.viewId,
+      );
+    const transition = {
+      id,
+      next,
+      sent,
+      clientReplies,
+      timerOrigins,
+      intermediateViewIds,
+      usage,
+      isTaken: false,
+    };
     this.#transitions.push(transition);
     return transition;
   }
@@ -316,11 +333,14 @@ export class TransitionFunction {
     const { id, snapshot } = modelNode;
     const viewId = this.#internView(snapshot);
     const previous = this.states[before];
-    const view = this.#view;
-    const violation =
-      view && previous?.isRunning && snapshot && previous.viewId !== viewId
-        ? checkTransitionInvariant(view, id, this.views[previous.viewId]!, this.views[viewId]!)
-        : undefined;
+    const viewIds = modelNode.intermediateViews.map((view) => this.#internNodeView(view));
+    if (previous?.isRunning) viewIds.unshift(previous.viewId);
+    if (snapshot) viewIds.push(viewId);
+    let violation: string | undefined;
+    for (let index = 1; this.#view && index < viewIds.length; index++) {
+      const [from, to] = [this.views[viewIds[index - 1]!]!, this.views[viewIds[index]!]!];
+      if (from !== to) violation ??= checkTransitionInvariant(this.#view, id, from, to);
+    }
     return { viewId, failure: modelNode.failure ?? violation };
   }
 
@@ -373,7 +393,11 @@ export class TransitionFunction {
   /** Interns the view of a snapshot and returns its ID. */
   #internView(snapshot?: ModelNode['snapshot']): number {
     const view = snapshot && this.#view ? captureView(this.#view, snapshot) : {};
-    const number = this.#viewIds.intern(snapshot ? serializeState(view) : 'it does not run');
+    return this.#internNodeView(view, snapshot ? undefined : 'it does not run');
+  }
+
+  #internNodeView(view: NodeView, key = serializeState(view)): number {
+    const number = this.#viewIds.intern(key);
     this.views[number] ??= view;
     return number;
   }

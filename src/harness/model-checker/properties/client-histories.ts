@@ -1,6 +1,7 @@
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { ClientConnection } from '../../cluster/network/client-connection.ts';
+import { findDestViolation } from '../../cluster/network/message-validator.ts';
 import { withShortName } from '../../cluster/network/protocol-warnings.ts';
 import { getReplyValidator } from '../../cluster/network/reply-validator.ts';
 import { getClientId } from '../../stepper/stepper-clients.ts';
@@ -186,6 +187,17 @@ export class ClientHistories implements ClientModel {
     const { end, isMatched } = this.#perform(index, exchange);
     if (!isMatched) return history;
     return this.#intern(statuses.with(index, end ? { after, end } : { after, exchange }));
+  }
+
+  /** Describes a message to a client that doesn't exist. `history` includes the transition. */
+  findUnknownClient(history: number, { clientReplies }: NodeTransition): string | undefined {
+    for (const message of clientReplies) {
+      const isClient = (id: EndpointId) =>
+        this.#histories[history]!.filter(Boolean).some((_, index) => getClientId(index) === id);
+      const violation = findDestViolation(message, [], isClient);
+      if (violation) return violation.name;
+    }
+    return undefined;
   }
 
   /** Returns the nodes that owe a client a reply. */

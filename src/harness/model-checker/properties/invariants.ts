@@ -4,10 +4,12 @@ import type { NodeFrame } from '../../player/frame.ts';
 import { clusterMilestones, type ClusterObservation } from '../../player/goals.ts';
 import { describeDeadlock } from '../../stepper/deadlock.ts';
 import type { LocalNodeState } from '../model/node-transition.ts';
+import { STOPPED_VIEW_ID } from '../model/transition-function.ts';
 import type { FinalReadChecker } from './final-reads.ts';
 import type { Model } from './model-stepper.ts';
 import type { Violation } from './violation.ts';
 import { TupleInterner } from '../search/interning.ts';
+import type { StepCheck } from '../search/state-search.ts';
 
 interface InvariantsOptions {
   model: Model;
@@ -66,6 +68,16 @@ export class Invariants {
     return this.defersFinalReads ? undefined : finalReads.checkAfterRecovery(cluster);
   }
 
+  /** Describes a violation that occurs during a transition and that the next state doesn't show. */
+  readonly findStepViolation: StepCheck = (cluster, node, transition, nextHistory) => {
+    const { model } = this.#options;
+    for (const viewId of transition.intermediateViewIds) {
+      const { problem } = this.#evaluateViewIds(this.#getViewIds(cluster).with(node, viewId));
+      if (problem !== undefined) return problem;
+    }
+    return model.clients.findUnknownClient(nextHistory, transition);
+  };
+
   /** Returns whether a client or node is waiting, or the view's `settled` doesn't hold. */
   isWaiting(cluster: Int32Array): boolean {
     const { behavior, clients } = this.#options.model;
@@ -88,19 +100,25 @@ export class Invariants {
   }
 
   #evaluateViews(cluster: Int32Array): ViewResult {
+    return this.#evaluateViewIds(this.#getViewIds(cluster));
+  }
+
+  #getViewIds(cluster: Int32Array): number[] {
+    const { states } = this.#options.model.behavior;
+    const viewIds: number[] = [];
+    for (let node = 0; node < cluster.length - 2; node++)
+      viewIds.push(states[cluster[node]!]!.viewId);
+    return viewIds;
+  }
+
+  #evaluateViewIds(viewIds: number[]): ViewResult {
     const { model, view } = this.#options;
-    const { states, views } = model.behavior;
-    const viewNumbers: number[] = [];
-    for (let node = 0; node < cluster.length - 2; node++) {
-      viewNumbers.push(states[cluster[node]!]!.viewId);
-    }
-    const cached = this.#viewResults[this.#views.intern(viewNumbers)];
+    const cached = this.#viewResults[this.#views.intern(viewIds)];
     if (cached) return cached;
-    const nodes = cluster.subarray(0, -2);
-    const nodeViews = Array.from(nodes, (state) => views[states[state]!.viewId]!);
+    const nodeViews = viewIds.map((viewId) => model.behavior.views[viewId]!);
     this.#recordMilestones(nodeViews);
     const running = nodeViews.flatMap((nodeView, node) =>
-      states[nodes[node]!]!.isRunning ? { ...nodeView, id: `n${node}` } : [],
+      viewIds[node] === STOPPED_VIEW_ID ? [] : { ...nodeView, id: `n${node}` },
     );
     const result = {
       problem: view && checkInvariant(view, running),

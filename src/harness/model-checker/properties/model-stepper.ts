@@ -75,6 +75,7 @@ export class ModelStepper extends BaseStepper<number> {
     if (this.#remainingTimes)
       this.#remainingTimes[node] = this.#getRemainingTimes(node, transition);
     cluster[history] = clients.getNextHistory(cluster[history] as number, event, transition);
+    this.failure ??= clients.findUnknownClient(cluster[history], transition);
     this.waiting = behavior.expireReusedIds(this.waiting, transition.sent);
     behavior.sent.appendTo(this.waiting, transition.sent);
   }

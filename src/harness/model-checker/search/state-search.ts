@@ -28,6 +28,17 @@ export interface ClusterModel {
   hasSetupRequest?: boolean;
 }
 
+/**
+ * Describes a violation in a node's transition. `cluster` is the state before the transition, without
+ * fault counts.
+ */
+export type StepCheck = (
+  cluster: Int32Array,
+  node: number,
+  transition: NodeTransition,
+  nextHistory: number,
+) => string | undefined;
+
 /** The bounds on faults and timers in one trace. */
 type FaultBounds = Pick<
   Bounds,
@@ -38,6 +49,12 @@ type FaultBounds = Pick<
  * Fault and timer counts are packed into one integer, with 7 bits each. These are the increments.
  */
 const COUNT_INCREMENTS = { drops: 1, doubles: 2 ** 7, kills: 2 ** 14, timers: 2 ** 21 } as const;
+
+/**
+ * Set in the fault counts after a step that fails the `StepCheck`. The result is a new state, whose
+ * trace includes that step.
+ */
+const VIOLATION_FLAG = 2 ** 28;
 
 const STEP_KINDS: readonly TraceStep['kind'][] = ['normal', 'drop', 'duplicate', 'fault'];
 
@@ -52,6 +69,7 @@ export class StateSearch {
   /** Set if links are stubborn. Message loss has no effect on such links and isn't explored. */
   readonly #stubborn: StubbornLinks | undefined;
   readonly #obsolete: ObsoleteMessages | undefined;
+  readonly #checkStep: StepCheck | undefined;
   readonly #start: Int32Array;
   readonly #nodeCount: number;
   /** For each node, the events that restart it, set it up, kill it, and advance its clock. */
@@ -85,6 +103,8 @@ export class StateSearch {
   transitions = 0;
   /** Whether a reduction has merged two distinct states. */
   hasMergedStates = false;
+  /** The first step that failed the `StepCheck`, and the state that it led to. */
+  stepViolation: { state: number; text: string } | undefined;
 
   constructor(
     model: ClusterModel,
@@ -92,7 +112,9 @@ export class StateSearch {
     faultBounds: FaultBounds,
     stubborn?: StubbornLinks,
     obsolete?: ObsoleteMessages,
+    checkStep?: StepCheck,
   ) {
+    this.#checkStep = checkStep;
     this.#obsolete = obsolete;
     this.#model = model;
     this.#faultBounds = faultBounds;
@@ -300,8 +322,13 @@ export class StateSearch {
     const { next: after, sent, clientReplies } = transition;
     const historyBefore = this.#current[this.#nodeCount + 1] as number;
     const history = clients.getNextHistory(historyBefore, event, transition);
+    const needsCheck = clientReplies.length > 0 || transition.intermediateViewIds.length > 0;
+    const violation =
+      needsCheck && !this.stepViolation && this.#visit === this.#record
+        ? this.#checkStep?.(this.#current.subarray(0, -1), node, transition, history)
+        : undefined;
     const isIdle = after === before && history === historyBefore && clientReplies.length === 0;
-    const isIgnored = isIdle && sent === 0;
+    const isIgnored = isIdle && sent === 0 && violation === undefined;
     if (isIgnored && network === this.#current[this.#nodeCount]) return false;
     if (isIgnored && networks.repeats && behavior.isFromNode(event)) return false;
     const nextNetwork =
@@ -313,7 +340,9 @@ export class StateSearch {
       return true;
     }
     this.#next[node] = after;
-    this.#visitSuccessor(event, kind, nextNetwork, history, faultCounts);
+    if (violation !== undefined) this.stepViolation = { state: this.count, text: violation };
+    const nextCounts = violation === undefined ? faultCounts : faultCounts + VIOLATION_FLAG;
+    this.#visitSuccessor(event, kind, nextNetwork, history, nextCounts);
     this.#next[node] = before;
     return !isIgnored;
   }
