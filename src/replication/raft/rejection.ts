@@ -6,21 +6,33 @@ import type { Body, LogBox, NodeView } from 'maelstate';
  */
 export type LogSlot = LogBox | 'compacted' | undefined;
 
-/**
- * Caches the slots of each node view. Views are immutable, and each is compared with every other
- * view.
- */
-const slotsByView = new WeakMap<NodeView, LogSlot[]>();
+/** Returns the number of slots in a node's log, including compacted entries. */
+export const getLogEnd = ({ log = [], logBase = 0 }: NodeView): number => logBase + log.length;
 
-/** Returns a node's log as slots, starting at log index 1. Compacted entries are `'compacted'`. */
-export function getLogSlots(node: NodeView): LogSlot[] {
+/** Returns a slot of a node's log. Position 0 is log index 1. */
+export function getLogSlot({ log = [], logBase = 0 }: NodeView, position: number): LogSlot {
+  return position < logBase ? 'compacted' : log[position - logBase];
+}
+
+/**
+ * Returns the position of the first entry that `node` has and `otherNode` doesn't.
+ *
+ * @param from A position before which the logs are known to match.
+ */
+export function findMismatch(node: NodeView, otherNode: NodeView, from = 0): number | undefined {
   const { log = [], logBase = 0 } = node;
-  let slots = slotsByView.get(node);
-  if (!slots) {
-    slots = [...Array.from({ length: logBase }, () => 'compacted' as const), ...log];
-    slotsByView.set(node, slots);
+  const { log: otherLog = [], logBase: otherBase = 0 } = otherNode;
+  for (
+    let position = Math.max(from, logBase, otherBase);
+    position < logBase + log.length;
+    position++
+  ) {
+    const box = log[position - logBase]!;
+    const otherBox = otherLog[position - otherBase];
+    if (box !== otherBox && (box.text !== otherBox?.text || box.term !== otherBox.term))
+      return position;
   }
-  return slots;
+  return undefined;
 }
 
 /** Returns whether two slots hold the same entry. A compacted slot matches any slot. */
@@ -61,16 +73,13 @@ export function describeRejection(
  * section 5.4.1).
  */
 function isMoreUpToDate(node: NodeView, otherNode: NodeView): boolean {
-  const [log, otherLog] = [getLogSlots(node), getLogSlots(otherNode)];
-  const [last, otherLast] = [log.at(-1), otherLog.at(-1)].map((slot) =>
-    typeof slot === 'object' ? slot.term : 0,
-  ) as [number, number];
-  return last > otherLast || (last === otherLast && log.length > otherLog.length);
+  const [last = 0, otherLast = 0] = [node.log?.at(-1)?.term, otherNode.log?.at(-1)?.term];
+  return last > otherLast || (last === otherLast && getLogEnd(node) > getLogEnd(otherNode));
 }
 
 /** Returns the label of the first entry that `node` has and `otherNode` doesn't. */
 function describeFirstMissingEntry(node: NodeView, otherNode: NodeView): string {
-  const otherLog = getLogSlots(otherNode);
-  const entry = getLogSlots(node).find((slot, index) => !isSameLogSlot(slot, otherLog[index]));
+  const mismatch = findMismatch(node, otherNode);
+  const entry = mismatch === undefined ? undefined : getLogSlot(node, mismatch);
   return typeof entry === 'object' ? entry.text : 'earlier entries';
 }

@@ -3,7 +3,14 @@ import type { CommandEntry, Entry, RaftLog } from './state/log.ts';
 import { rejectedEntries } from './state/applied.ts';
 import { getCurrentMembers } from './state/members.ts';
 import type { RaftState } from './state/raft-state.ts';
-import { describeRejection, isSameLogSlot, type LogSlot, getLogSlots } from './rejection.ts';
+import {
+  describeRejection,
+  isSameLogSlot,
+  type LogSlot,
+  findMismatch,
+  getLogEnd,
+  getLogSlot,
+} from './rejection.ts';
 import { getRaftRole } from './status.ts';
 
 /**
@@ -77,10 +84,7 @@ export const view: View<RaftState> = {
 
   transitionInvariant: (before, current) => {
     if (!before.isLeader || !current.isLeader || before.term !== current.term) return undefined;
-    const after = getLogSlots(current);
-    const isAppendOnly = getLogSlots(before).every((entry, index) =>
-      isSameLogSlot(entry, after[index]),
-    );
+    const isAppendOnly = findMismatch(before, current) === undefined;
     return isAppendOnly ? undefined : 'overwrote its own log while it was the leader';
   },
 };
@@ -117,25 +121,63 @@ const ignoredFields = new Set([
   'cause',
 ]);
 
+type IdentifiedView = NodeView & { id: string };
+
 const isCommitted = (slot: LogSlot) => slot === 'compacted' || slot?.isCommitted === true;
 
 /**
  * Checks two nodes for Log Matching, State Machine Safety, and Leader Completeness (Raft paper,
  * figure 3). Returns a description of the violation, or `undefined` if there is none.
  */
-function findSafetyViolation(node: NodeView, otherNode: NodeView): string | undefined {
-  const [log, otherLog] = [getLogSlots(node), getLogSlots(otherNode)];
-  const mismatchIndex = log.findIndex((entry, index) => !isSameLogSlot(entry, otherLog[index]));
-  if (mismatchIndex === -1) return undefined;
-  const matchesAfterMismatch = (entry: LogSlot, index: number) =>
-    index > mismatchIndex && typeof entry === 'object' && isSameLogSlot(entry, otherLog[index]);
-  if (log.some(matchesAfterMismatch))
-    return `two logs differ at index ${mismatchIndex + 1} but match at a later index`;
-  if (!isCommitted(log[mismatchIndex])) return undefined;
-  if (isCommitted(otherLog[mismatchIndex]))
-    return `two different entries are committed at index ${mismatchIndex + 1}`;
+function findSafetyViolation(node: IdentifiedView, otherNode: IdentifiedView): string | undefined {
+  const mismatch = compareLogs(node, otherNode);
+  if (mismatch === undefined) return undefined;
+  const end = Math.min(getLogEnd(node), getLogEnd(otherNode));
+  for (let position = mismatch + 1; position < end; position++) {
+    if (isSameLogSlot(getLogSlot(node, position), getLogSlot(otherNode, position)))
+      return `two logs differ at index ${mismatch + 1} but match at a later index`;
+  }
+  if (!isCommitted(getLogSlot(node, mismatch))) return undefined;
+  if (isCommitted(getLogSlot(otherNode, mismatch)))
+    return `two different entries are committed at index ${mismatch + 1}`;
   const isLater = otherNode.isLeader && (otherNode.term ?? 0) >= (node.term ?? 0);
   return isLater ? `the leader of term ${otherNode.term} is missing a committed entry` : undefined;
+}
+
+/** The most recent comparison of each pair of node IDs. The logs matched before position `end`. */
+const comparisons = new Map<string, { node: NodeView; otherNode: NodeView; end: number }>();
+
+/**
+ * Like `findMismatch`, but skips the entries that matched last time and are still the same objects.
+ * The invariant runs after every step, and a step changes only the end of one log.
+ */
+function compareLogs(node: IdentifiedView, otherNode: IdentifiedView): number | undefined {
+  const key = `${node.id} ${otherNode.id}`;
+  const last = comparisons.get(key);
+  const from = last
+    ? Math.min(last.end, findChange(last.node, node), findChange(last.otherNode, otherNode))
+    : 0;
+  const mismatch = findMismatch(node, otherNode, from);
+  comparisons.set(key, { node, otherNode, end: mismatch ?? getLogEnd(node) });
+  return mismatch;
+}
+
+/** Returns the first position at which two views of a node may hold different slots. */
+function findChange(before: NodeView, after: NodeView): number {
+  const { log = [], logBase = 0 } = after;
+  return logBase === (before.logBase ?? 0) ? logBase + countSharedItems(before.log ?? [], log) : 0;
+}
+
+let lastCount: { items: unknown; otherItems: unknown; count: number } | undefined;
+
+/** Returns the length of the common prefix. Consecutive calls often have the same arguments. */
+function countSharedItems(items: readonly unknown[], otherItems: readonly unknown[]): number {
+  if (items === otherItems) return items.length;
+  if (lastCount?.items === items && lastCount.otherItems === otherItems) return lastCount.count;
+  let count = 0;
+  while (count < items.length && items[count] === otherItems[count]) count++;
+  lastCount = { items, otherItems, count };
+  return count;
 }
 
 function describeEntries(entries: readonly Entry[]): string {
@@ -153,18 +195,33 @@ function describeForwarded(commands: readonly Pick<CommandEntry, 'command'>[]): 
  */
 const boxesByLog = new WeakMap<RaftLog, { commitIndex: number; boxes: readonly LogBox[] }>();
 
+/** The boxes of the most recent log that starts with an entry. Later logs reuse the committed ones. */
+const boxesByFirstEntry = new WeakMap<
+  Entry,
+  { entries: readonly Entry[]; committed: number; boxes: readonly LogBox[] }
+>();
+
 function getLogBoxes(log: RaftLog, commitIndex: number): readonly LogBox[] {
   const cached = boxesByLog.get(log);
   if (cached?.commitIndex === commitIndex) return cached.boxes;
-  const first = log.base + 1;
-  const boxes = log
-    .from(first)
-    .map((entry, index) => getEntryBox(entry, first + index <= commitIndex));
+  const entries = log.from(log.base + 1);
+  const committed = Math.max(0, commitIndex - log.base);
+  const last = entries[0] && boxesByFirstEntry.get(entries[0]);
+  const reused = last
+    ? Math.min(countSharedItems(last.entries, entries), last.committed, committed)
+    : 0;
+  const boxes = last?.boxes.slice(0, reused) ?? [];
+  for (let index = reused; index < entries.length; index++)
+    boxes.push(getEntryBox(entries[index]!, index < committed));
+  if (entries[0]) boxesByFirstEntry.set(entries[0], { entries, committed, boxes });
   boxesByLog.set(log, { commitIndex, boxes });
   return boxes;
 }
 
-/** Caches the display box of each entry: uncommitted at index 0, and committed at index 1. */
+/**
+ * Caches the display box of each entry: uncommitted at index 0, and committed at index 1. Boxes are
+ * frozen, so that the harness doesn't copy them after every step.
+ */
 const boxesByEntry = [new WeakMap<Entry, LogBox>(), new WeakMap<Entry, LogBox>()] as const;
 
 function getEntryBox(entry: Entry, isEntryCommitted = false): LogBox {
@@ -174,7 +231,11 @@ function getEntryBox(entry: Entry, isEntryCommitted = false): LogBox {
     const rejection = isEntryCommitted && rejectedEntries.has(entry) && { isRefused: true };
     cache.set(
       entry,
-      (box = { ...describeEntry(entry), isCommitted: isEntryCommitted, ...rejection }),
+      (box = Object.freeze({
+        ...describeEntry(entry),
+        isCommitted: isEntryCommitted,
+        ...rejection,
+      })),
     );
   }
   return box;
