@@ -1,6 +1,7 @@
 import { getLeafStateKeys } from '../../node/statechart/state-value.ts';
 import type { NodeView, View } from '../../node/api/view.ts';
 import type { EndpointId, Json } from '../../node/wire/message.ts';
+import { readView } from '../cluster/simulated-node/view-checks.ts';
 import type { StepperNode } from '../stepper/stepper-node.ts';
 import { getLinkKey } from '../stepper/base-stepper.ts';
 import type { StepEffect, Stepper, StepperMessage } from '../stepper/stepper.ts';
@@ -59,7 +60,7 @@ export function captureFrame(stepper: Stepper, choice: string, before: Frame | u
     const stores = node.disk !== undefined;
     const timer = nextTimerMs < Infinity && { nextTimerMs };
     const seen = isRunning
-      ? getNodeView(snapshot, view, before?.nodes[index])
+      ? getNodeView(node, view, before?.nodes[index])
       : { role: 'killed', ...(stores && pickPersistedFields(before?.nodes[index])) };
     return { id, isRunning, stores, snapshot, actors: listActors(snapshot), ...timer, ...seen };
   });
@@ -81,13 +82,10 @@ const pickPersistedFields = ({ term, values, log }: NodeView = {}): NodeView => 
   log,
 });
 
-function getNodeView(
-  snapshot: StepperNode['snapshot'],
-  view?: View<never>,
-  before?: NodeFrame,
-): NodeView {
+function getNodeView(node: StepperNode, view?: View<never>, before?: NodeFrame): NodeView {
+  const { snapshot } = node;
   if (!snapshot) return {}; // The state of an external process isn't visible.
-  const seen: NodeView = view?.node(snapshot as never) ?? {
+  const seen: NodeView = readView(view, node) ?? {
     role: getLeafStateKeys(snapshot.value).join(', '),
     ...createDefaultView(snapshot.context, before),
   };

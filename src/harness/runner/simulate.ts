@@ -12,6 +12,7 @@ import { SimulatedClock } from '../cluster/time/simulated-clock.ts';
 import { ClockSkewTracker } from '../cluster/time/clock-skew-tracker.ts';
 import { SimulatedDiskRegistry } from '../cluster/disks/simulated-disk.ts';
 import { MachineHost } from '../cluster/hosts/machine-host.ts';
+import type { SimulatedNode } from '../cluster/simulated-node/simulated-node.ts';
 import type { Journal } from '../cluster/network/network.ts';
 import {
   enableAsyncSandboxes,
@@ -32,8 +33,18 @@ export interface Simulation {
   journals?: readonly Journal[];
   /** Called with each line that a node logs. */
   onLog?: ((node: EndpointId, text: string) => void) | undefined;
-  /** Creates an inspector for a node. `now` returns the simulated time in milliseconds. */
-  inspect?: ((node: EndpointId, nodes: EndpointId[], now: () => number) => Inspection) | undefined;
+  /**
+   * Creates an inspector for a node. `now` returns the simulated time in milliseconds, and
+   * `observe` calls a function of the view on the node's clock.
+   */
+  inspect?:
+    | ((
+        node: EndpointId,
+        nodes: EndpointId[],
+        now: () => number,
+        observe: SimulatedNode['observe'],
+      ) => Inspection)
+    | undefined;
   /**
    * Called before every step. The simulation awaits a returned promise and aborts if the callback
    * throws.
@@ -112,7 +123,8 @@ async function run(
     disks,
     wallClocks,
     onLog,
-    inspect: inspect && ((node, nodes) => inspect(node, nodes, now)),
+    inspect:
+      inspect && ((node, nodes) => inspect(node.id, nodes, now, (read) => node.observe(read))),
   });
   const guard = new RunawayGuard(clock, options.maxMessages, (reason) => test.interrupt(reason));
   let outcome: TestOutcome | undefined;
@@ -139,8 +151,11 @@ async function run(
         'Internal error: the simulation has no scheduled events, but the test has not finished',
       );
     guard.countEvent();
-    host.checkInvariants();
-    if (hasNodeMicrotasks()) await drainNodeMicrotasks();
+    host.afterEvent();
+    while (hasNodeMicrotasks()) {
+      await drainNodeMicrotasks();
+      host.afterPromises();
+    }
   }
 }
 

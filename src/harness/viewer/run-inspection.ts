@@ -71,9 +71,21 @@ export class RunInspection implements Journal {
 
   /** Returns a function that creates an inspector for a simulated node. */
   createInspectorFactory({ countKnown, view }: NodeProgram) {
-    return (node: EndpointId, nodes: EndpointId[], now: () => number): Inspection => {
+    return (
+      node: EndpointId,
+      nodes: EndpointId[],
+      now: () => number,
+      observe: <T>(read: () => T) => T,
+    ): Inspection => {
       const onRecord = (record: InspectionRecord) => this.#add(record);
-      const inspector = new NodeInspector({ node, nodes, now, onRecord, countKnown, view });
+      const inspector = new NodeInspector({
+        node,
+        nodes,
+        now,
+        onRecord,
+        countKnown,
+        view: view && { node: (snapshot) => observe(() => view.node(snapshot)) },
+      });
       return {
         observe: inspector.observe,
         emitting: (actor) => inspector.emitting(actor),

@@ -1,5 +1,5 @@
 import type { NodeProgram } from '../../../node/api/define-node.ts';
-import type { EndpointId } from '../../../node/wire/message.ts';
+import type { EndpointId, Message } from '../../../node/wire/message.ts';
 import type { Inspection } from '../../../node/inspector/inspection.ts';
 import type { SimulatedDiskRegistry } from '../disks/simulated-disk.ts';
 import { NANOSECONDS_PER_MS } from '../time/clock.ts';
@@ -29,14 +29,8 @@ interface MachineHostOptions {
   /** Receives the nodes' log messages. */
   onLog?: (node: EndpointId, text: string) => void;
   /** Creates an inspector for a node. */
-  inspect?: ((node: EndpointId, nodes: EndpointId[]) => Inspection) | undefined;
+  inspect?: ((node: SimulatedNode, nodes: EndpointId[]) => Inspection) | undefined;
 }
-
-/**
- * Throttles invariant checks: one check is skipped for every this many entries in the nodes'
- * replicated logs.
- */
-const LOG_ENTRIES_PER_SKIPPED_CHECK = 8;
 
 /**
  * Runs each node as an XState actor in this process, in simulated time. The machine is the same one
@@ -45,13 +39,11 @@ const LOG_ENTRIES_PER_SKIPPED_CHECK = 8;
 export class MachineHost implements Host {
   readonly #options: MachineHostOptions;
   readonly #invariantMonitor: InvariantMonitor | undefined;
-  readonly #nodes = new Map<EndpointId, SimulatedNode>();
+  /** The most recent start of each node, in the order of their first starts. */
+  readonly #nodes: SimulatedNode[] = [];
   readonly #callbacks = new Map<EndpointId, NodeCallbacks>();
-  /**
-   * The number of upcoming invariant checks to skip. A check takes time proportional to the log
-   * length, so checking every step would make long tests quadratic.
-   */
-  #checksToSkip = 0;
+  /** The nodes' outboxes, if the view has invariants. */
+  readonly #outboxes = new Map<EndpointId, Outbox>();
 
   constructor(options: MachineHostOptions) {
     this.#options = options;
@@ -59,14 +51,15 @@ export class MachineHost implements Host {
     this.#invariantMonitor = view && hasInvariants(view) ? new InvariantMonitor(view) : undefined;
   }
 
-  /** Checks the invariants in the module's `view`, and fails the test if one is violated. */
-  checkInvariants(): void {
-    if (!this.#invariantMonitor || this.#checksToSkip-- > 0) return;
-    const violation = this.#invariantMonitor.check(this.#nodes.values());
-    this.#checksToSkip = Math.floor(
-      this.#invariantMonitor.logLength / LOG_ENTRIES_PER_SKIPPED_CHECK,
-    );
-    if (violation) this.#callbacks.get(violation.node)?.onFailure(violation.finding);
+  /** Checks the invariants after an event that can change the time or kill a node. */
+  afterEvent(): void {
+    this.#checkInvariants([]);
+  }
+
+  /** Ends the step in which the nodes' promises settled. */
+  afterPromises(): void {
+    this.#checkInvariants(this.#nodes);
+    for (const outbox of this.#outboxes.values()) outbox.flush();
   }
 
   launch(id: EndpointId, callbacks: NodeCallbacks): HostedNode {
@@ -74,7 +67,8 @@ export class MachineHost implements Host {
       this.#options;
     const disk = disks?.getDisk(id);
     const realIoDetector = new RealIoDetector(id, callbacks.onFailure);
-    const node = new SimulatedNode({
+    const outbox = this.#invariantMonitor && new Outbox(callbacks.onMessage);
+    const node: SimulatedNode = new SimulatedNode({
       id,
       program,
       isApart: areModulesIsolated,
@@ -83,20 +77,73 @@ export class MachineHost implements Host {
       getSkewMs: wallClocks && (() => wallClocks.readSkew(id, clock.now() / NANOSECONDS_PER_MS)),
       generateSeed: () => random.index(2 ** 32) | 0,
       soon: (callback) => clock.setTimeout(callback, 0),
-      send: callbacks.onMessage,
+      send: outbox ? (message) => outbox.add(message) : callbacks.onMessage,
+      onStep:
+        outbox &&
+        (() => {
+          this.#checkInvariants([node]);
+          outbox.flush();
+        }),
       log: (text) => onLog?.(id, text),
-      inspect: inspect && ((nodes) => inspect(id, nodes)),
+      inspect: inspect && ((nodes) => inspect(node, nodes)),
       onActor: realIoDetector.trackActor,
       onOutsideWork: realIoDetector.reportAsyncResource,
       onEnd: (failure) => {
+        outbox?.flush();
         if (disk?.hasFailedWrite)
           callbacks.onStopped?.((restart) => disk.whenSpaceAvailable(restart));
         else callbacks.onFailure(createNodeStoppedFinding(id, failure));
       },
     });
-    this.#nodes.set(id, node);
+    const index = this.#nodes.findIndex((other) => other.id === id);
+    this.#nodes[index === -1 ? this.#nodes.length : index] = node;
+    if (outbox) this.#outboxes.set(id, outbox);
     this.#callbacks.set(id, callbacks);
     node.start();
-    return node;
+    return {
+      deliver: (src, body) => node.deliver(src, body),
+      pause: () => node.pause(),
+      resume: () => node.resume(),
+      kill: () => {
+        outbox?.clear();
+        node.kill();
+      },
+    };
+  }
+
+  /** Fails the test if an invariant in the module's `view` is violated. */
+  #checkInvariants(activeNodes: readonly SimulatedNode[]): void {
+    const violation = this.#invariantMonitor?.check(this.#nodes, activeNodes);
+    if (violation) this.#callbacks.get(violation.node)?.onFailure(violation.finding);
+  }
+}
+
+/**
+ * Holds a node's messages until its step has been checked. Without latency, the network delivers a
+ * message at once, so the receiver would otherwise take its step in the middle of the sender's.
+ */
+class Outbox {
+  readonly #send: (message: Message) => void;
+  readonly #messages: Message[] = [];
+  #isFlushing = false;
+
+  constructor(send: (message: Message) => void) {
+    this.#send = send;
+  }
+
+  add(message: Message): void {
+    this.#messages.push(message);
+  }
+
+  /** Sends the messages in order, including those that the node adds in response to replies. */
+  flush(): void {
+    if (this.#isFlushing) return;
+    this.#isFlushing = true;
+    for (let next = this.#messages.shift(); next; next = this.#messages.shift()) this.#send(next);
+    this.#isFlushing = false;
+  }
+
+  clear(): void {
+    this.#messages.length = 0;
   }
 }

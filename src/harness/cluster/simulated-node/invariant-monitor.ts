@@ -3,13 +3,27 @@ import type { EndpointId } from '../../../node/wire/message.ts';
 import type { Finding } from '../../checkers/finding.ts';
 import { createNodeViolation } from '../network/protocol-warnings.ts';
 import { validateView } from './validate-view.ts';
-import { captureView, checkInvariant, checkTransitionInvariant } from './view-checks.ts';
+import {
+  captureView,
+  checkInvariant,
+  checkTransitionInvariant,
+  type ViewedNode,
+} from './view-checks.ts';
 
 /** A node whose machine snapshot the monitor can read. */
-interface MonitoredNode {
+interface MonitoredNode extends ViewedNode {
   readonly id: EndpointId;
   readonly isRunning: boolean;
-  readonly snapshot: unknown;
+  /** How often the node or its view has read the clock. */
+  readonly clockReads?: number;
+}
+
+/** The most recent view of a running node. */
+interface Observation {
+  node: MonitoredNode;
+  view: NodeView;
+  /** Whether the view read the clock, so that it can change without a step of the node. */
+  readsClock: boolean;
 }
 
 /** An invariant violation and the node whose step caused it. */
@@ -53,67 +67,68 @@ export function createNodeStoppedFinding(node: EndpointId, failure?: string): Fi
  */
 export class InvariantMonitor {
   readonly #view: View<never>;
-  readonly #rereadsSnapshots: boolean;
-  readonly #lastObserved = new Map<
-    EndpointId,
-    { node: MonitoredNode; snapshot: unknown; view: NodeView }
-  >();
+  readonly #observations = new Map<EndpointId, Observation>();
+  /** The nodes whose machine has started at least once. */
+  readonly #startedNodeIds = new Set<EndpointId>();
   #stateViolation: MonitoredViolation | undefined;
 
-  /**
-   * @param rereadsSnapshots Whether to also read a snapshot that is the same object as before. That
-   *   is slower, but finds an action that updates the context in place without `assign`.
-   */
-  constructor(view: View<never>, rereadsSnapshots = false) {
-    this.#rereadsSnapshots = rereadsSnapshots;
+  constructor(view: View<never>, _unused?: boolean) {
     this.#view = validateView(view);
   }
 
   /**
-   * The total number of entries in all nodes' replicated logs, which determines the cost of a
-   * check.
+   * Checks the cluster after a step. Returns the violation, or `undefined` if all invariants hold.
+   * The state invariant applies once every node has started.
+   *
+   * @param nodes All nodes of the cluster, in the order in which the invariant receives them.
+   * @param activeNodes The nodes that may have run since the last check. An unchanged snapshot
+   *   proves nothing, because actions can update it in place, and child actors have their own.
    */
-  get logLength(): number {
-    return [...this.#lastObserved.values()].reduce(
-      (count, { view }) => count + (view.log?.length ?? 0),
-      0,
-    );
-  }
-
-  /**
-   * Checks the nodes' current snapshots. Returns the violation, or `undefined` if all invariants
-   * hold.
-   */
-  check(nodes: Iterable<MonitoredNode>): MonitoredViolation | undefined {
+  check(
+    nodes: readonly MonitoredNode[],
+    activeNodes: readonly MonitoredNode[] = nodes,
+  ): MonitoredViolation | undefined {
     let changedNodeId: EndpointId | undefined;
     let transitionViolation: MonitoredViolation | undefined;
     for (const node of nodes) {
-      const { id, isRunning, snapshot } = node;
-      const observed = this.#lastObserved.get(id);
+      const { id } = node;
+      const observed = this.#observations.get(id);
       // A restarted node is a new object and has no previous state.
       const before = observed?.node === node ? observed : undefined;
-      if (!isRunning || !snapshot) {
-        if (this.#lastObserved.delete(id)) changedNodeId = id;
-      } else if (this.#rereadsSnapshots || before?.snapshot !== snapshot) {
-        const view = captureView(this.#view, snapshot, before?.view);
-        this.#lastObserved.set(id, { node, snapshot, view });
-        if (view === before?.view) continue;
-        changedNodeId = id;
-        const name = before && checkTransitionInvariant(this.#view, id, before.view, view);
-        if (name)
-          transitionViolation ??= createInvariantViolation(id, name.slice(id.length + 1), name);
-      }
+      if (before && node.isRunning && !before.readsClock && !activeNodes.includes(node)) continue;
+      const view = this.#observe(node, before?.view);
+      if (view === observed?.view) continue;
+      changedNodeId = id;
+      const name = before && view && checkTransitionInvariant(this.#view, id, before.view, view);
+      if (name)
+        transitionViolation ??= createInvariantViolation(id, name.slice(id.length + 1), name);
     }
-    if (changedNodeId !== undefined) {
-      const problem = checkInvariant(
-        this.#view,
-        [...this.#lastObserved].map(([id, { view }]) => ({ ...view, id })),
-      );
-      this.#stateViolation =
-        problem === undefined
-          ? undefined
-          : createInvariantViolation(changedNodeId, `violated an invariant: ${problem}`, problem);
-    }
+    if (changedNodeId !== undefined && this.#startedNodeIds.size === nodes.length)
+      this.#stateViolation = this.#checkState(nodes, changedNodeId);
     return transitionViolation ?? this.#stateViolation;
+  }
+
+  /** Records and returns a node's view, or `undefined` if its machine isn't running. */
+  #observe(node: MonitoredNode, previous: NodeView | undefined): NodeView | undefined {
+    const { id, isRunning, snapshot, clockReads } = node;
+    if (snapshot) this.#startedNodeIds.add(id);
+    if (!isRunning || !snapshot) {
+      this.#observations.delete(id);
+      return undefined;
+    }
+    const view = node.observe!(() => captureView(this.#view, snapshot, previous));
+    this.#observations.set(id, { node, view, readsClock: node.clockReads !== clockReads });
+    return view;
+  }
+
+  #checkState(nodes: readonly MonitoredNode[], cause: EndpointId): MonitoredViolation | undefined {
+    const running = nodes.flatMap(({ id }) => {
+      const observation = this.#observations.get(id);
+      return observation ? { ...observation.view, id } : [];
+    });
+    const problem = checkInvariant(this.#view, running);
+    return problem === undefined
+      ? undefined
+      : createInvariantViolation(cause, `violated an invariant: ${problem}`, problem);
   }
 }

@@ -14,6 +14,7 @@ import { ActorTracker, type IdentifyInActor } from './actor-tracker.ts';
 import { LoopCheckedActor } from './loop-checked-actor.ts';
 import { NodeSandbox, type SandboxUsage } from './node-sandbox.ts';
 import { identifyLoosely, serializeState } from './serialize-state.ts';
+import { runOnClock } from './view-sandbox.ts';
 
 /** A disk that persists across kills and restarts of its node. */
 export interface NodeDisk {
@@ -52,6 +53,8 @@ interface SimulatedNodeOptions extends Pick<NodeEnvironment, 'chooseRequestId' |
   log: (text: string) => void;
   /** Called when the node stops on its own. `failure` describes the error, if there was one. */
   onEnd: (failure?: string) => void;
+  /** Called after the node has handled a message, a timer, or the result of a disk write. */
+  onStep?: (() => void) | undefined;
   /** Creates an inspector for the node. */
   inspect?: ((nodes: EndpointId[]) => Inspection) | undefined;
   /** Called when one of the node's actors starts or stops. */
@@ -83,7 +86,7 @@ export class SimulatedNode {
   #timers: PausableClock | undefined;
   #actors: ActorTracker | undefined;
   #isRunning = false;
-  /** How often node code has read the clock. Counted only if `onUse` is set. */
+  /** How often the node or its view has read the clock. */
   clockReads = 0;
 
   constructor(options: SimulatedNodeOptions) {
@@ -101,6 +104,11 @@ export class SimulatedNode {
   /** The machine's current snapshot, or its last snapshot if the node has stopped. */
   get snapshot(): { value: unknown; context: unknown } | undefined {
     return this.#host?.actor?.getSnapshot();
+  }
+
+  /** Calls a function of the module's view, which sees this node's clock. */
+  observe<T>(read: () => T): T {
+    return this.#sandbox ? runOnClock(this.#sandbox, read) : read();
   }
 
   /** The contexts of the running actors. */
@@ -159,7 +167,7 @@ export class SimulatedNode {
   /** Starts or restarts the node. The node is idle until it receives `init`. */
   start(): void {
     const { getSkewMs, soon, send, log, onEnd, inspect, onActor, onOutsideWork } = this.#options;
-    const onUse = this.#options.onUse && ((use: SandboxUsage) => this.#recordUse(use));
+    const onUse = (use: SandboxUsage) => this.#recordUse(use);
     const seed = this.#options.generateSeed();
     const timers = new PausableClock(this.#time, (callback) => {
       try {
@@ -167,6 +175,8 @@ export class SimulatedNode {
       } catch (error) {
         host.crash(error);
       }
+      // A callback that node code triggers is part of the step that is still running.
+      if (getCurrentSandbox() !== sandbox) this.#options.onStep?.();
     });
     const sandbox = new NodeSandbox({
       time: this.#time,
@@ -189,8 +199,9 @@ export class SimulatedNode {
       clock: timers,
       now: () => sandbox.startedAt + sandbox.uptimeMs,
       wallClock: () => sandbox.wallClock,
-      onClockRead: onUse && (() => onUse('clock')),
-      onRandomRead: onUse && (() => void (getCurrentSandbox() === sandbox && onUse('random'))),
+      onClockRead: () => onUse('clock'),
+      onRandomRead:
+        this.#options.onUse && (() => void (getCurrentSandbox() === sandbox && onUse('random'))),
       soon: (callback) => soon(() => timers.whenRunning(callback)),
       generateSeed: () => seed,
       send: (message, msgId) => {

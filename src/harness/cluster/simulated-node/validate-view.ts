@@ -1,5 +1,6 @@
 import type { View } from '../../../node/api/view.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
+import { runWithoutClock } from './view-sandbox.ts';
 
 const validatedViews = new WeakMap<View<never>, View<never>>();
 
@@ -10,6 +11,9 @@ const TRANSITION_INVARIANT_EXAMPLE =
 
 /** Maps each deprecated view function to its current name. */
 const DEPRECATED_NAMES = { problem: 'invariant', misstep: 'transitionInvariant' };
+
+/** The view functions that decide a verdict from the nodes' summaries. */
+const CHECK_NAMES = ['invariant', 'transitionInvariant', 'settled'] as const;
 
 /** Validates a view, and returns whether it defines an invariant. */
 export function hasInvariants(view: View<never>): boolean {
@@ -77,6 +81,13 @@ export function validateView(view: View<never>): View<never> {
   for (const [deprecatedName, name] of Object.entries(DEPRECATED_NAMES)) {
     if (deprecatedName in view)
       Reflect.set(validated, name, Reflect.get(validated, deprecatedName));
+  }
+  for (const name of CHECK_NAMES) {
+    const check = validated[name] as ((...args: unknown[]) => unknown) | undefined;
+    if (!check) continue;
+    Reflect.set(validated, name, (...args: unknown[]) =>
+      runWithoutClock(name, () => check(...args)),
+    );
   }
   validatedViews.set(view, validated);
   validatedViews.set(validated, validated);

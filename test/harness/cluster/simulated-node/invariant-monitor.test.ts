@@ -16,6 +16,7 @@ describe('InvariantMonitor', () => {
     const monitoredNodes = (['n0', 'n1'] as const).map((id) => ({
       id,
       isRunning: true,
+      observe: <T>(read: () => T) => read(),
       get snapshot() {
         return { value: nodes[id], context: contexts[id] };
       },
