@@ -72,6 +72,7 @@ const limits: Row[] = [
   ['a failed commit', 'committer.ts:RETRY_TIMEOUT_MS'],
   ['a backup waits', 'READER_TIMEOUT_MS'],
   ['Distinct outcomes', 'plan.ts:MAX_GROUPS'],
+  ['Rejections that a receiver', 'MAX_REJECTIONS'],
   ['Rejection reason', 'MAX_REASON_LENGTH'],
   ['Undelivered events in', 'MAX_UNDELIVERED_IN_DETAILS'],
   ['Payloads in an', 'MAX_PAYLOAD_LENGTH'],

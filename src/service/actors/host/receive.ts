@@ -1,5 +1,5 @@
 import type { AnyEventObject, AnyMachineSnapshot } from 'xstate';
-import { isRpcError } from '../../../node/api/rpc-error.ts';
+import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 import type { ActorCommand } from '../actor-requests.ts';
 import type { ActorUpdate, HostEnvironment } from './host-environment.ts';
@@ -13,7 +13,11 @@ import { MigrationBlockedError } from '../system/restore.ts';
 import { renameDeliveredEvent } from '../migration/pending-events.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import { getActorStatus, machineDefinesEvent, stringifyStateValue } from '../system/states.ts';
-import type { Delivery } from '../store/deliveries.ts';
+import {
+  type Delivery,
+  getPendingRejection,
+  mayHaveDiscardedRejection,
+} from '../store/deliveries.ts';
 import { isLater } from '../messaging/definition.ts';
 import { decodeSentEvent } from '../messaging/delivery.ts';
 import { type Reference, getRootActorSessionId } from '../messaging/reference.ts';
@@ -26,6 +30,8 @@ const WAITS_FOR_DEPLOYMENT =
   'The receiver runs an earlier definition of the machine than the one that sent the event. The event is delivered when the deployment reaches the receiver.';
 const ROLLED_BACK =
   'The definition of the machine that sent the event was rolled back. Resend the event if the current definition handles it correctly, or deploy one that does.';
+const OUTCOME_UNKNOWN =
+  "The receiver has processed this event, but no longer knows whether it accepted or rejected it. Check the receiver's state or history, compensate for the event if it was rejected, and then drop it.";
 
 /** The command that a sender's service uses to deliver an event. */
 type ReceiveCommand = Extract<ActorCommand, { type: 'receive' }>;
@@ -77,7 +83,12 @@ export interface Undelivered {
   reason: string;
 }
 
-/** Returns the response for a duplicate delivery, or `undefined` if the delivery is new. */
+/**
+ * Returns the response for a duplicate delivery, or `undefined` if the delivery is new.
+ *
+ * @throws RpcError if the outcome is unknown. Senders of every release then keep the event pending.
+ *   A dead letter could be resent, which might apply the event twice.
+ */
 function findPreviousResponse(
   { arrived, earlierArrived }: HostedActorsState,
   { stream, number }: ReceiveCommand,
@@ -86,7 +97,10 @@ function findPreviousResponse(
   if (!previous?.numbers.some(([first, last]) => first <= number && number <= last))
     return undefined;
   const refused = previous.refused[number];
-  return refused === undefined ? {} : { refused };
+  if (refused !== undefined) return { refused };
+  if (mayHaveDiscardedRejection(previous, number))
+    throw new RpcError('precondition-failed', OUTCOME_UNKNOWN);
+  return {};
 }
 
 /**
@@ -205,18 +219,30 @@ export async function notifyUndelivered(
   runStep: ActorStepRunner,
 ): Promise<{ isOver: boolean }> {
   const { key, from, to, definition } = delivery;
+  const updateEntry = (fields: Partial<Delivery>) =>
+    writer.recordDeliveries({
+      settled: [{ id, key, next: { ...delivery, rejection: undefined, ...fields } }],
+    });
+  // The wait can outlast this owner and the receiver's record of the rejection.
+  const postpone = async () => {
+    const stored = state()
+      .sent.get(id)
+      ?.find((entry) => entry.key === key);
+    if (stored && getPendingRejection(stored) === undefined)
+      await updateEntry({ rejection: { key, reason: problem } });
+    return { isOver: false };
+  };
   if (definition && definitions && isLater(definition, definitions.own)) {
-    if (!(await definitions.isRolledBack(definition))) return { isOver: false };
+    if (!(await definitions.isRolledBack(definition))) return postpone();
     // The handler could misread the event. Only an operator can decide to resend it to this definition.
-    const next = { ...delivery, problem: ROLLED_BACK, definition: undefined };
-    await writer.recordDeliveries({ settled: [{ id, key, next }] });
+    await updateEntry({ problem: ROLLED_BACK, definition: undefined });
     return { isOver: true };
   }
   const actor = state().actors.get(id);
   let wasHandled = false;
   const child = getRootActorSessionId(from) !== from && { to: from };
   if (actor && (child || handlesUndelivered(machine))) {
-    if (['error', 'waiting'].includes(getActorStatus(machine, actor))) return { isOver: false };
+    if (['error', 'waiting'].includes(getActorStatus(machine, actor))) return postpone();
     const event: Undelivered = {
       type: UNDELIVERED,
       event: decodeSentEvent(delivery),
@@ -234,7 +260,6 @@ export async function notifyUndelivered(
       wasHandled = false; // The handler threw, so nothing was changed.
     });
   }
-  const next = { ...delivery, problem };
-  if (!wasHandled) await writer.recordDeliveries({ settled: [{ id, key, next }] });
+  if (!wasHandled) await updateEntry({ problem });
   return { isOver: true };
 }

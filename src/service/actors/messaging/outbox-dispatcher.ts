@@ -3,7 +3,12 @@ import { EXACT_NUMBER_PREFIX } from '../../../node/wire/exact-json.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import type { Log } from '../../../node/api/log.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
-import type { DeliveriesState, Delivery, OutboxUpdate } from '../store/deliveries.ts';
+import {
+  type DeliveriesState,
+  type Delivery,
+  getPendingRejection,
+  type OutboxUpdate,
+} from '../store/deliveries.ts';
 import { RequestTooLargeError } from './service-registry.ts';
 import { getSlot, SLOT_COUNT } from './slot.ts';
 import type { DeliveryResponse } from '../host/receive.ts';
@@ -127,6 +132,8 @@ export class OutboxDispatcher {
     const resentKeys = new Set<string>();
     const senders = new Set<string>();
     for (const { id, key, next } of settled) {
+      // A delivery that only stored its rejection keeps its place in the queue.
+      if (next?.key === key && next.problem === undefined) continue;
       this.#remove(key);
       if (!next || next.problem !== undefined) continue;
       resentKeys.add(next.key);
@@ -169,8 +176,9 @@ export class OutboxDispatcher {
     // The iterator visits deliveries that are added later and skips deliveries that are removed.
     for (const delivery of queue.deliveries.values()) {
       if (this.#hasStopped) break;
-      const response = await this.#deliver(id, delivery, queue);
-      await this.#settle(id, delivery, response?.refused);
+      const rejection =
+        getPendingRejection(delivery) ?? (await this.#deliver(id, delivery, queue))?.refused;
+      await this.#settle(id, delivery, rejection);
     }
     this.#queues.delete(pair);
   }

@@ -45,7 +45,13 @@ export interface Delivery extends SentEvent {
    * until it is resent or dropped.
    */
   problem?: string;
+  /** A rejection that the sender could not process yet. Read it with `getPendingRejection`. */
+  rejection?: { key: string; reason: string } | undefined;
 }
+
+/** Earlier releases keep `rejection` when they resend an event, so it applies only to the key that it names. */
+export const getPendingRejection = ({ key, rejection }: Delivery): string | undefined =>
+  rejection?.key === key ? rejection.reason : undefined;
 
 /** Removes the outbox entry with this `key`, or replaces it with `next`. */
 export interface OutboxUpdate {
@@ -183,6 +189,15 @@ export function recordArrival<S extends DeliveriesState>(state: S, arrival: Arri
     refused: Object.fromEntries(rejections.slice(-MAX_REJECTIONS)),
   };
   return { ...state, arrived: arrived.set(stream, next), earlierArrived, traffic };
+}
+
+/**
+ * Returns whether `recordArrival` may have discarded a rejection of this number. It discards the
+ * lowest number before it adds a new one, so all retained numbers but one exceed all discarded ones.
+ */
+export function mayHaveDiscardedRejection({ refused }: StreamRecord, number: number): boolean {
+  const retained = Object.keys(refused);
+  return retained.length >= MAX_REJECTIONS && number < Number(retained.at(1 - MAX_REJECTIONS));
 }
 
 /** Adds a number to ascending ranges, and merges adjacent ranges. */
