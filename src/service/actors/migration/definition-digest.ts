@@ -1,56 +1,89 @@
 import { hash } from 'node:crypto';
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import { getStateNodesById } from '../../../node/xstate/internals.ts';
-import { collectSourceCode } from './machine-outline.ts';
+import { getStateNodesById, isStateMachine } from '../../../node/xstate/internals.ts';
 
 /**
- * Returns a digest of the code that can determine the events that actors exchange.
+ * Returns a digest of the code that can determine the events that actors exchange: the structure of
+ * a machine and its child machines, the source of their functions, and the shape of literal events.
  *
- * It omits `migrate` and `renamed`, so that adding them for a rollback does not make an old
- * definition look new. It also omits the values that often differ between processes of one
- * deployment: delays, a literal context, literal inputs, and the literal parameters of custom actions.
- *
- * @param machines the root machine and all child machines
+ * It omits all other values, because a value can come from the environment, and processes that run
+ * the same file must get the same digest. It also omits `migrate` and `renamed`, so that adding them
+ * for a rollback does not make an old definition look new.
  */
-export function getDefinitionDigest(machines: Iterable<AnyStateMachine>): string {
-  const parts = Array.from(machines, (machine) => {
-    const { actions, actors, guards } = machine.implementations;
-    return [
-      machine.version,
-      collectSourceCode([keepFunction(machine.config.context), actions, actors, guards]),
-      Array.from(getStateNodesById(machine).values(), (state) => describeState(state, actions)),
-    ];
-  });
+export function getDefinitionDigest(root: AnyStateMachine): string {
+  const machines = [root];
+  const describeChild = (machine: AnyStateMachine) =>
+    machines.includes(machine) ? machines.indexOf(machine) : machines.push(machine) - 1;
+  const parts: unknown[] = [];
+  // The loop also visits the child machines that it adds.
+  for (const machine of machines) parts.push(describeMachine(machine, describeChild));
   return hash('sha256', JSON.stringify(parts), 'base64url');
 }
 
-const keepFunction = (value: unknown) => (typeof value === 'function' ? value : undefined);
+type ChildDescriber = (machine: AnyStateMachine) => number;
 
-function describeState(
-  state: AnyStateNode,
-  namedActions: Record<string, object | undefined>,
-): unknown[] {
-  const describeAction = (action: any) => {
-    if (typeof action !== 'object') return action;
-    const isBuiltIn = 'resolve' in (namedActions[action.type] ?? {});
-    return [action.type, isBuiltIn ? action.params : keepFunction(action.params)];
-  };
-  const describeActions = (actions: unknown) =>
-    collectSourceCode([actions ?? []].flat().map(describeAction));
-  const transitions = [...state.transitions.values(), state.always ?? []].flat();
-  const { entry, exit, invoke } = state.config;
+/** The events that XState names after a delay or an actor ID. The group excludes that value. */
+const GENERATED_EVENT_TYPE = /^(xstate\.(?:after|done\.actor|error\.actor|snapshot))\..*/s;
+
+const getSource = (value: unknown) => (typeof value === 'function' ? String(value) : null);
+
+function describeMachine(machine: AnyStateMachine, describeChild: ChildDescriber): unknown[] {
+  const { actions, actors, guards } = machine.implementations;
+  return [
+    machine.version,
+    getSource(machine.config.context),
+    [actions, actors, guards].map((implementations) =>
+      Object.entries(implementations).map(([name, code]) => [
+        name,
+        describeCode(code, describeChild),
+      ]),
+    ),
+    Array.from(getStateNodesById(machine).values(), (state) => describeState(state, describeChild)),
+  ];
+}
+
+function describeState(state: AnyStateNode, describeChild: ChildDescriber): unknown[] {
+  const describeAll = (code: unknown) =>
+    [code ?? []].flat().map((part) => describeCode(part, describeChild));
+  const { entry, exit, invoke, output } = state.config;
+  const transitions = [...state.transitions.values(), state.always ?? []]
+    .flat()
+    .map(({ eventType = '', target, guard, actions }) => ({
+      type: eventType.replace(GENERATED_EVENT_TYPE, '$1'),
+      code: JSON.stringify([target?.map(({ id }) => id), describeAll(guard), describeAll(actions)]),
+    }));
+  const delayed = transitions.filter(({ type }) => type === 'xstate.after');
   return [
     state.id,
     state.type,
     state.type === 'compound' && state.initial.target[0]?.key,
-    describeActions(entry),
-    describeActions(exit),
-    [invoke ?? []].flat().map(({ src, input }) => collectSourceCode([src, keepFunction(input)])),
-    transitions.map(({ eventType, target, guard, actions }) => [
-      eventType?.startsWith('xstate.after.') ? 'after' : eventType,
-      target?.map(({ id }) => id),
-      collectSourceCode(guard),
-      describeActions(actions),
-    ]),
+    describeAll(entry),
+    describeAll(exit),
+    getSource(output),
+    [invoke ?? []].flat().map(({ src, input }) => [describeAll(src), getSource(input)]),
+    transitions.filter((transition) => !delayed.includes(transition)),
+    delayed.map(({ code }) => code).toSorted(), // Their order depends on the delays.
+  ];
+}
+
+/** Describes an action, a guard, or actor logic, or a reference to one by name. */
+function describeCode(code: any, describeChild: ChildDescriber): unknown {
+  if (Object(code) !== code) return code;
+  if (isStateMachine(code)) return describeChild(code);
+  if ('transition' in code) return getSource(code.config ?? code.transition);
+  if (typeof code === 'object') return [code.type, getSource(code.params)];
+  if (!('resolve' in code || 'check' in code)) return String(code);
+  // A built-in action or guard holds its arguments in properties.
+  const { type = code.name, event, assignment, src, guards = [], stateValue } = code;
+  return [
+    type,
+    getSource(event) ?? (event && [event.type, Object.keys(event)]),
+    getSource(assignment) ??
+      Object.entries(assignment ?? {}).map(([name, value]) => [name, getSource(value)]),
+    [src, ...guards].map((part) => describeCode(part, describeChild)),
+    stateValue,
+    [code.to, code.collect, code.input, code.id, code.systemId, code.sendId, code.actorRef].map(
+      getSource,
+    ),
   ];
 }
