@@ -54,6 +54,7 @@ const limits: Row[] = [
   ['only a wildcard', 'MAX_EVENT_TYPE_LENGTH'],
   ['Watched actors', 'MAX_WATCHED', 'WATCHED_MS'],
   ['of a sharded machine', 'MAX_DEFINITIONS'],
+  ['after its shard has moved', 'ABANDONED_CALL_MS'],
   ['waits for a definition', 'ROLLBACK_AFTER_MS'],
   ['Digits of a', 'MAX_BIGINT_DIGITS'],
   ['New data written', 'MAX_CHANGE_LENGTH'],

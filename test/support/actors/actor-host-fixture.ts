@@ -2,6 +2,7 @@ import { type AnyStateMachine, SimulatedClock } from 'xstate';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
 import { serializeMachineVersion } from '../../../src/service/actors/migration/versions.ts';
+import type { SharedLimits } from '../../../src/service/actors/host/host-environment.ts';
 import type { PromiseMetrics } from '../../../src/service/actors/host/promise-metrics.ts';
 import type {
   ReplicatedActorsState,
@@ -44,6 +45,7 @@ export class ActorHostFixture {
   retentionMs: number | undefined;
   directory: string | undefined;
   promiseMetrics: PromiseMetrics | undefined;
+  sharedLimits: SharedLimits | undefined;
   /** While this is set, every write fails with it and stores nothing. */
   writeError: Error | undefined;
   host!: ActorHost;
@@ -117,6 +119,7 @@ export class ActorHostFixture {
       retentionMs: this.retentionMs,
       directory: this.directory,
       promiseMetrics: this.promiseMetrics,
+      sharedLimits: this.sharedLimits,
       state: () => this.#state,
       keep: async (change, untaken) => {
         await this.#writeGate;

@@ -9,9 +9,17 @@ import { PermitQueue, type PermitRequest } from './permit-queue.ts';
 import { PromiseMetrics } from './promise-metrics.ts';
 import type { HostEnvironment } from './host-environment.ts';
 
+/**
+ * How long an aborted call without `timeoutMs` keeps its shared permit. A call that cancels its work
+ * may never settle.
+ */
+const ABANDONED_CALL_MS = 20_000;
+
 /** A promise that is running or waiting for a permit. */
 interface Call extends PermitRequest {
   name: string;
+  /** The ID of the durable actor. */
+  actor: string;
   /** Absent if the promise has no concurrency limit. */
   queue: PermitQueue | undefined;
   /** Absent while the promise waits. */
@@ -41,13 +49,14 @@ export class EffectRunner {
 
   /** Starts a promise, or queues it if its concurrency limit is reached. */
   begin(effect: SideEffect): void {
-    const { name, key, dueAt } = effect;
+    const { name, actor, key, dueAt } = effect;
     const queue = this.#getQueue(name);
     // The promise that frees a permit may belong to another request.
     const context = queue && captureContext();
     const start = () => this.#start(call, effect);
     const call: Call = {
       name,
+      actor,
       queue,
       dueAt,
       start: context ? () => context.runInAsyncScope(start) : start,
@@ -108,14 +117,14 @@ export class EffectRunner {
 
   /**
    * Discards the queued promises. A call can ignore its abort signal, so it keeps a shared permit
-   * until it settles or times out.
+   * until it settles or times out. The timeout defaults to `ABANDONED_CALL_MS` from now.
    */
   stop(): void {
     this.#hasStopped = true;
     for (const [key, { beganAt }] of this.#calls) if (beganAt === undefined) this.end(key);
-    for (const [key, { queue, timer }] of this.#calls) {
-      if (!queue || !this.#environment.sharedLimits) this.end(key);
-      else (timer as Partial<NodeJS.Timeout> | undefined)?.unref?.();
+    for (const [key, call] of this.#calls) {
+      if (call.queue && this.#environment.sharedLimits) this.#abandon(key, call);
+      else this.end(key);
     }
   }
 
@@ -126,6 +135,16 @@ export class EffectRunner {
   /** Returns whether this runner has stopped, but still waits for a promise to settle. */
   isAbandoned(key: string): boolean {
     return this.#hasStopped && this.#calls.has(key);
+  }
+
+  #abandon(key: string, call: Call): void {
+    const { clock, logActor } = this.#environment;
+    call.timer ??= clock.setTimeout(() => {
+      const text = `"${call.name}" has not settled ${ABANDONED_CALL_MS / 1000} seconds after it was aborted, so it no longer counts toward its concurrency limit. Reject the promise when its signal aborts, or set limits.${call.name}.timeoutMs.`;
+      logActor(call.actor, text, 'warning');
+      this.end(key);
+    }, ABANDONED_CALL_MS);
+    (call.timer as Partial<NodeJS.Timeout>).unref?.();
   }
 
   #getQueue(name: string): PermitQueue | undefined {

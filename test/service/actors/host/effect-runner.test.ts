@@ -5,6 +5,7 @@ import { afterAll, expect, jest, test } from '@jest/globals';
 import { fromCallback, fromPromise, setup } from 'xstate';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../../src/service/actors/actors-node.ts';
+import { PermitQueue } from '../../../../src/service/actors/host/permit-queue.ts';
 import { PromiseMetrics } from '../../../../src/service/actors/host/promise-metrics.ts';
 import { isStuck } from '../../../../src/service/actors/queries/actor-filter.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
@@ -141,6 +142,32 @@ test('a promise that exceeds timeoutMs is aborted and takes the onError transiti
   expect(fixture.view('a')).toMatchObject({ value: 'dunning' });
   expect(fixture.view('b')).toMatchObject({ value: 'paying' });
 });
+
+test.each([
+  ['never settles', undefined, 20_000, 1],
+  ['never settles and has a longer timeoutMs', 60_000, 55_000, 0],
+  ['settles', undefined, 1000, 0],
+])(
+  'a call that %s frees its shared permit after its shard has moved',
+  async (kind, timeoutMs, heldMs, warnings) => {
+    const { fixture, charges } = createShop();
+    const queue = new PermitQueue(1);
+    fixture.module = { limits: { charge: { concurrency: 1, timeoutMs } } };
+    fixture.sharedLimits = { getQueue: () => queue };
+    fixture.restart();
+    await fixture.send('a', { type: 'pay' });
+    await fixture.pass(5000);
+    fixture.host.stop();
+    await fixture.pass(heldMs - 1);
+    expect([charges[0]?.signal.aborted, queue.demand.running]).toEqual([true, 1]);
+    if (kind === 'settles') charges[0]?.pay();
+    await flushPromises();
+    await fixture.pass(1);
+    expect(queue.demand.running).toBe(0);
+    await fixture.pass(MINUTE);
+    expect(fixture.logs.filter((text) => text.includes('has not settled'))).toHaveLength(warnings);
+  },
+);
 
 test.each([
   [
