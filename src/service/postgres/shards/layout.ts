@@ -1,6 +1,5 @@
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { getSlot, SLOT_COUNT } from '../../actors/messaging/slot.ts';
-import { toRowKey } from '../tables/rows.ts';
 import type { ShardTables, Tables } from '../tables/schema.ts';
 
 /*
@@ -14,7 +13,7 @@ export const SHARDED_VERSION = 5;
 
 export const getShardPrefix = (machine: string) => `${machine}#`;
 
-export const getShardIndex = (id: string, count: number) => getSlot(toRowKey(id)) % count;
+export const getShardIndex = (id: string, count: number) => getSlot(id) % count;
 
 /** Returns `getShardIndex` as an SQL expression of the `id` column. */
 export const toShardIndexSql = (count: number) =>

@@ -26,7 +26,7 @@ export const toQueueRows = (ids: Iterable<[id: string, markedAt?: number | null]
   toJsonb(
     Array.from(ids, ([id, markedAt]) => {
       const rowId = toRowKey(id);
-      return [getSlot(rowId).toString(16) + rowId, rowId, JSON.stringify(id), markedAt];
+      return [getSlot(id).toString(16) + rowId, rowId, JSON.stringify(id), markedAt];
     }),
   );
 

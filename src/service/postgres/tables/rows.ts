@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import type { Json } from '../../../node/wire/json-value.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { ActorStorage } from '../../actors/actor-storage.ts';
+import { toRowKey } from '../../actors/row-key.ts';
 import type { ActorsState } from '../../actors/store/actors.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 
@@ -9,6 +9,8 @@ import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
  * Converts between the actor store's state and table rows. Each entry of a map is one row, whose `data` column holds
  * `[map, key, value]` as JSON. The remaining members of the state form the header in the `machines` table.
  */
+
+export { toRowKey };
 
 export type StoreState = ActorsState<PersistedActor>;
 
@@ -26,9 +28,6 @@ export const KEYS_PER_GENERATION = 50_000;
 
 /** The row in which earlier releases keep `erasure.keys`. */
 export const ERASED_KEYS = 'erasedKeys';
-
-/** A longer key could exceed PostgreSQL's size limit for index entries. */
-const MAX_KEY_LENGTH = 400;
 
 /**
  * The part of the header that isn't store state. Earlier releases keep only `keysSwapped`, so the
@@ -145,13 +144,6 @@ export function decodeState(
     else if (json.erasure) json.erasure.keys = value;
   }
   return { state: store.restore(json) as StoreState, notes: { keysSwapped: false, ...notes } };
-}
-
-/** Returns the key unchanged if PostgreSQL can store and index it, and otherwise `sha256:` and a digest. */
-export function toRowKey(key: string): string {
-  const isPlain = key.length <= MAX_KEY_LENGTH && !/^sha256:|\p{Surrogate}/u.test(key);
-  if (isPlain && !key.includes('\0')) return key;
-  return `sha256:${createHash('sha256').update(key, 'utf16le').digest('hex')}`;
 }
 
 /**
