@@ -143,9 +143,7 @@ export class ActorReader {
         return this.changeFeed.latest(request.since);
       case 'watch':
         if (request.state !== undefined) assertStateExists(machine, request.state as StateValue);
-        if (request.since === undefined) await this.#readCurrent(request.id);
-        else await this.#catchUpIfMissing([request.id]);
-        return this.changeFeed.after(request.id, request.since);
+        return this.#watch(request.id, request.since);
       default:
         throw new RpcError('not-supported', `"${request.type}" is not a request for actors`);
     }
@@ -194,6 +192,17 @@ export class ActorReader {
       ...details,
       ...(undelivered.length > 0 && { undelivered }),
     };
+  }
+
+  /** A version that the actor has not reached was lost in a restore, so the watch starts over. */
+  async #watch(id: string, since: number | undefined): Promise<object> {
+    if (since !== undefined) {
+      const getVersion = () => this.#store.state?.actors.get(id)?.version;
+      if ((getVersion() ?? -Infinity) < since) await this.#store.latest(); // This node may lag behind.
+      if ((getVersion() ?? Infinity) >= since) return this.changeFeed.after(id, since);
+    }
+    await this.#readCurrent(id);
+    return this.changeFeed.after(id, undefined);
   }
 
   async #readHistory({ id, as, since }: ActorRequestBody & { type: 'history' }): Promise<object> {
