@@ -29,7 +29,7 @@ function describeBuild(source: string) {
   const machine = handover?.exports.default as AnyStateMachine;
   return {
     outline: JSON.stringify(getMachineOutline(machine)),
-    digest: getDefinitionDigest([machine]),
+    digest: getDefinitionDigest(machine),
   };
 }
 
