@@ -41,7 +41,6 @@ import {
 } from '../node/storage/frames.ts';
 import { lockDirectory } from '../node/storage/lock.ts';
 import { UsageError } from '../node/wire/usage-error.ts';
-import { stringifyExact } from '../node/wire/exact-json.ts';
 import type { EndpointId, Json } from '../node/wire/message.ts';
 import { type BackupPages, decodePages, encodePages } from './backup-pages.ts';
 
@@ -59,7 +58,7 @@ export interface Backup {
  * any node's log.
  */
 export function writeBackup(file: string, { kind, snapshot }: Backup): void {
-  const batch = encodeBatch({ snapshot: stringifyExact(snapshot), records: [] });
+  const batch = encodeBatch({ snapshot: JSON.stringify(snapshot), records: [] });
   closeSync(writeFileAtomically(file, [encodeLogHeader(kind), batch]));
   syncParentDirectories(file);
 }

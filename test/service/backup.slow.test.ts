@@ -57,6 +57,27 @@ test('--restore bootstraps a new cluster from a backup and is ignored once the n
   expect(await runCli(restarted, 'ask', 'holders')).toBe('{"holders":{"a":"ann","c":"ann"}}\n');
 });
 
+test('a backup preserves a stored string that has the reserved number prefix', async () => {
+  const file = join(lab.folder, 'names.mjs');
+  writeFileSync(
+    file,
+    `import { defineService, request, Type } from 'maelstate/raft';
+    export default defineService({
+      name: 'names',
+      requests: { add: request({ name: Type.String() }) },
+      initial: [],
+      apply: { add: (state, { name }) => ({ state: [...state, name.trim()], reply: {} }) },
+    });`,
+  );
+  const node = new ServiceProcess(file, ['--port', '0']);
+  nodes.push(node);
+  const address = ['--address', await node.address()];
+  const name = '\uE000number:9007199254740993';
+  await lab.run(['ask', 'add', JSON.stringify({ name: ` ${name}` }), ...address]);
+  await lab.run(['backup', '--out', 'names', ...address]);
+  expect(readFileSync(join(lab.folder, 'names'), 'utf8')).toContain(JSON.stringify([name]));
+});
+
 test.each([
   ['missing', undefined, 'does not exist. Check the path'],
   ['another', 'a: b', 'is not a maelstate log file'],

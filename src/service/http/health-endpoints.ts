@@ -2,7 +2,7 @@ import { ReadableStream } from 'node:stream/web';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
 import type { Backup } from '../backup.ts';
 import { toPagedBody } from '../backup-pages.ts';
-import { encodeExactInChunks } from '../../node/wire/json-slices.ts';
+import { encodeInChunks } from '../../node/wire/json-slices.ts';
 import type { NodeReport } from '../nats/node-report.ts';
 import { json } from './responses.ts';
 import type { Metric } from '../../node/api/metric.ts';
@@ -46,9 +46,7 @@ export async function handleOperationalRequest(
       };
       if (!data) return json(503, problem);
       const { pages, ...head } = data;
-      const body = pages
-        ? toPagedBody(head, pages)
-        : ReadableStream.from(encodeExactInChunks(head));
+      const body = pages ? toPagedBody(head, pages) : ReadableStream.from(encodeInChunks(head));
       return new Response(body as never, { headers: { 'content-type': 'application/json' } });
     }
   }

@@ -1,8 +1,7 @@
 import { headers } from '@nats-io/nats-core';
 import { CHUNK_HEADER, type NatsTransport } from '../../transport/nats/nats-transport.ts';
 import { MessageChunker } from '../../transport/nats/message-chunker.ts';
-import { parseJson } from '../../node/wire/exact-json.ts';
-import { encodeExactInChunks } from '../../node/wire/json-slices.ts';
+import { encodeInChunks } from '../../node/wire/json-slices.ts';
 import type { EndpointId, Json } from '../../node/wire/message.ts';
 import type { Backup } from '../backup.ts';
 import { requestNodeReports } from './node-report.ts';
@@ -66,7 +65,7 @@ async function sendChunks(
 async function encodeChunks(backup: Backup | null, size: number): Promise<Buffer[]> {
   const chunks: Buffer[] = [];
   let rest = Buffer.alloc(0);
-  for await (const slice of encodeExactInChunks(backup as Json)) {
+  for await (const slice of encodeInChunks(backup as Json)) {
     rest = Buffer.concat([rest, slice]);
     for (; rest.length > size; rest = rest.subarray(size)) chunks.push(rest.subarray(0, size));
   }
@@ -108,5 +107,5 @@ export async function fetchBackup(
     });
   });
   if (!data || data.length === 0) return undefined;
-  return (parseJson(Buffer.from(data).toString()) as Backup | null) ?? undefined;
+  return (JSON.parse(Buffer.from(data).toString()) as Backup | null) ?? undefined;
 }

@@ -1,7 +1,6 @@
 import type { NodeDefinition } from '../../node/api/define-node.ts';
 import type { Log } from '../../node/api/log.ts';
 import { migrateLog } from '../../node/storage/format.ts';
-import { stringifyExact } from '../../node/wire/exact-json.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import type { ActorProgram, ActorStorage } from '../actors/actor-storage.ts';
 import type { PersistedActor } from '../actors/system/persisted-actor.ts';
@@ -52,7 +51,7 @@ export async function restoreToPostgres(
   const restore = (contents: BackupContents, pages?: BackupPages) => {
     if (contents.missing !== undefined) log(contents.missing, 'warning');
     const snapshot = definition.restore?.(migrateLog(contents, program.migrations));
-    const { applied } = JSON.parse(stringifyExact(snapshot));
+    const { applied } = JSON.parse(JSON.stringify(snapshot));
     if (applied.versions.service > storage.store.version)
       throw new UsageError('A newer release wrote it. Upgrade maelstate.');
     const state = storage.store.restore(applied.state, applied.shape) as StoreState;
