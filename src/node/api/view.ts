@@ -51,7 +51,10 @@ export type SeenNode = NodeView & { readonly id: EndpointId };
  * };
  */
 export interface View<C> {
-  /** Summarizes a node's snapshot. */
+  /**
+   * Summarizes a node's snapshot. `Date.now()` returns the node's time here. The invariants and
+   * `settled` can't read the clock.
+   */
   node(snapshot: { value: unknown; context: C }): NodeView;
   /**
    * Returns a short label for a message between nodes.
@@ -61,9 +64,9 @@ export interface View<C> {
    */
   message?(body: Body, sender: NodeView, receiver?: NodeView & { id: EndpointId }): string;
   /**
-   * Checks a safety invariant of the whole cluster after every step.
+   * Checks a safety invariant of the whole cluster after every step, once all nodes have started.
    *
-   * @param nodes The views of the running nodes.
+   * @param nodes The views of the running nodes, in the order `n0`, `n1`, and so on.
    * @returns a message if the invariant is violated, or `undefined` if it holds
    * @example
    * invariant: (nodes) =>

@@ -44,6 +44,8 @@ export class MachineHost implements Host {
   readonly #callbacks = new Map<EndpointId, NodeCallbacks>();
   /** The nodes' outboxes, if the view has invariants. */
   readonly #outboxes = new Map<EndpointId, Outbox>();
+  /** An error in the view. It can occur within a promise of the harness, which would swallow it. */
+  #viewError: unknown;
 
   constructor(options: MachineHostOptions) {
     this.#options = options;
@@ -51,15 +53,21 @@ export class MachineHost implements Host {
     this.#invariantMonitor = view && hasInvariants(view) ? new InvariantMonitor(view) : undefined;
   }
 
-  /** Checks the invariants after an event that can change the time or kill a node. */
+  /**
+   * Checks the invariants after an event that can change the time or kill a node.
+   *
+   * @throws UsageError if a function of the view has failed
+   */
   afterEvent(): void {
     this.#checkInvariants([]);
+    if (this.#viewError) throw this.#viewError;
   }
 
   /** Ends the step in which the nodes' promises settled. */
   afterPromises(): void {
     this.#checkInvariants(this.#nodes);
     for (const outbox of this.#outboxes.values()) outbox.flush();
+    if (this.#viewError) throw this.#viewError;
   }
 
   launch(id: EndpointId, callbacks: NodeCallbacks): HostedNode {
@@ -113,7 +121,12 @@ export class MachineHost implements Host {
 
   /** Fails the test if an invariant in the module's `view` is violated. */
   #checkInvariants(activeNodes: readonly SimulatedNode[]): void {
-    const violation = this.#invariantMonitor?.check(this.#nodes, activeNodes);
+    let violation;
+    try {
+      violation = this.#invariantMonitor?.check(this.#nodes, activeNodes);
+    } catch (error) {
+      this.#viewError ??= error;
+    }
     if (violation) this.#callbacks.get(violation.node)?.onFailure(violation.finding);
   }
 }
