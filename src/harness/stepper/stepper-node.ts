@@ -20,6 +20,8 @@ export interface StepperNode {
   readonly now?: number | undefined;
   /** The node's disk, if it has one. Its contents survive a kill. */
   readonly disk: { erase(): void } | undefined;
+  /** Calls a function of the module's view on the node's clock, if the clock is simulated. */
+  observe?<T>(read: () => T): T;
   start(): void;
   deliver(src: EndpointId, body: Body): void;
   /** Advances the node's clock, even if the node isn't running. */

@@ -16,6 +16,7 @@ import type { Operation, Workload } from '../workloads/workload.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { hasInvariants } from '../cluster/simulated-node/validate-view.ts';
 import { InvariantMonitor } from '../cluster/simulated-node/invariant-monitor.ts';
+import { readView } from '../cluster/simulated-node/view-checks.ts';
 import { getAwaitedSender, describeDeadlock, describeUnsettled } from './deadlock.ts';
 import { parseStep } from './step.ts';
 import { StepperClients } from './stepper-clients.ts';
@@ -101,8 +102,6 @@ export class Stepper extends BaseStepper<StepperMessage> {
   readonly #invariantMonitor: InvariantMonitor | undefined;
   /** The first invariant violation after a turn of the current step. */
   #turnViolation: Finding | undefined;
-  /** Whether every node has started once. Invariants aren't checked on a partial cluster. */
-  #hasStarted = false;
   #lastMessageId = 0;
 
   constructor(subject: ScenarioTarget, choices: readonly string[] = []) {
@@ -116,8 +115,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
         this.effects.push({ type: 'answered', node, question, reply }),
     });
     const { view } = subject;
-    this.#invariantMonitor =
-      view && hasInvariants(view) ? new InvariantMonitor(view, true) : undefined;
+    this.#invariantMonitor = view && hasInvariants(view) ? new InvariantMonitor(view) : undefined;
     for (const step of choices) this.choose(step);
   }
 
@@ -243,12 +241,12 @@ export class Stepper extends BaseStepper<StepperMessage> {
     const { protocol, view } = this.subject;
     return this.nodes
       .filter(({ isRunning }) => isRunning)
-      .map(({ id, snapshot }) => ({
-        id,
-        awaits: protocol ? getAwaitedSender(protocol, snapshot) : ('nothing' as const),
-        view: (snapshot && view?.node(snapshot as never)) ?? {},
-        isAsked: this.clients.isWaitingFor(id),
-        pendingSetup: this.clients.getPendingSetup(id),
+      .map((node) => ({
+        id: node.id,
+        awaits: protocol ? getAwaitedSender(protocol, node.snapshot) : ('nothing' as const),
+        view: readView(view, node) ?? {},
+        isAsked: this.clients.isWaitingFor(node.id),
+        pendingSetup: this.clients.getPendingSetup(node.id),
       }));
   }
 
@@ -376,8 +374,6 @@ export class Stepper extends BaseStepper<StepperMessage> {
       );
     }
     for (const node of this.nodes) yield* this.#turns.run(() => this.#launch(node, true));
-    this.#hasStarted = true;
-    this.#checkInvariants();
     yield* this.#turns.run(() => {
       for (const id of ids) this.clients.resumeSetup(id);
     });
@@ -409,13 +405,14 @@ export class Stepper extends BaseStepper<StepperMessage> {
   #updateLabel(message: StepperMessage): void {
     const { view } = this.subject;
     const getView = (nodeId: EndpointId) => {
-      const snapshot = this.nodes.find(({ id }) => id === nodeId)?.snapshot;
-      return snapshot && view?.node(snapshot as never);
+      const node = this.nodes.find(({ id }) => id === nodeId);
+      return node && readView(view, node);
     };
     const [sender, receiver] = [getView(message.src), getView(message.dest)];
     if (!sender || !view?.message) return;
     const receiverWithId = receiver && { id: message.dest, ...receiver };
-    message.label = view.message(message.body, sender, receiverWithId);
+    const getLabel = () => view.message!(message.body, sender, receiverWithId);
+    message.label = this.#getNode(message.src).observe!(getLabel);
   }
 
   protected arrive(message: StepperMessage): void {
@@ -443,7 +440,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
   }
 
   #checkInvariants(): void {
-    const violation = this.#hasStarted && this.#invariantMonitor?.check(this.nodes);
+    const violation = this.#invariantMonitor?.check(this.nodes);
     if (violation) this.#turnViolation ??= violation.finding;
   }
 

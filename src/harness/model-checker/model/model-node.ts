@@ -160,6 +160,11 @@ export class ModelNode {
     return this.#node.isRunning ? this.#node.snapshot : undefined;
   }
 
+  /** Calls a function of the module's view, which sees this node's clock. */
+  observe<T>(read: () => T): T {
+    return this.#node.observe(read);
+  }
+
   /** The type of the setup request that the node hasn't replied to, if any. */
   get pendingSetup(): string | undefined {
     return this.#node.isRunning ? this.#setup?.pendingType : undefined;
@@ -347,7 +352,8 @@ export class ModelNode {
 
   #recordView(): void {
     const { snapshot } = this;
-    if (this.#view && snapshot) this.intermediateViews.push(captureView(this.#view, snapshot));
+    if (this.#view && snapshot)
+      this.intermediateViews.push(this.observe(() => captureView(this.#view!, snapshot)));
   }
 }
 

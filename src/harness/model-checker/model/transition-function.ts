@@ -331,7 +331,7 @@ export class TransitionFunction {
   /** Returns a node's view and failure after a step from state `before`. */
   #observe(modelNode: ModelNode, before: number): Pick<LocalNodeState, 'viewId' | 'failure'> {
     const { id, snapshot } = modelNode;
-    const viewId = this.#internView(snapshot);
+    const viewId = this.#internView(modelNode);
     const previous = this.states[before];
     const viewIds = modelNode.intermediateViews.map((view) => this.#internNodeView(view));
     if (previous?.isRunning) viewIds.unshift(previous.viewId);
@@ -390,9 +390,11 @@ export class TransitionFunction {
     }
   }
 
-  /** Interns the view of a snapshot and returns its ID. */
-  #internView(snapshot?: ModelNode['snapshot']): number {
-    const view = snapshot && this.#view ? captureView(this.#view, snapshot) : {};
+  /** Interns the view of a node and returns its ID. */
+  #internView(node?: ModelNode): number {
+    const snapshot = node?.snapshot;
+    const view =
+      snapshot && this.#view ? node.observe(() => captureView(this.#view!, snapshot)) : {};
     return this.#internNodeView(view, snapshot ? undefined : 'it does not run');
   }
 
