@@ -72,7 +72,7 @@ export class InvariantMonitor {
   readonly #startedNodeIds = new Set<EndpointId>();
   #stateViolation: MonitoredViolation | undefined;
 
-  constructor(view: View<never>, _unused?: boolean) {
+  constructor(view: View<never>) {
     this.#view = validateView(view);
   }
 
