@@ -323,12 +323,15 @@ export class Stepper extends BaseStepper<StepperMessage> {
     }
   }
 
-  /** Stops at each timer, so that a promise that it resolves continues before the next one fires. */
+  /** Each timer has its own turn, so that invariants and promises run before the next one fires. */
   *#pass(node: StepperNode, totalMs: number): Turns {
     let remainingMs = totalMs;
-    for (let ms = node.nextTimerMs; node.isRunning && ms < remainingMs; ms = node.nextTimerMs) {
+    for (let ms = node.nextTimerMs; node.isRunning && ms <= remainingMs; ms = node.nextTimerMs) {
       remainingMs -= ms;
-      yield* this.#turns.take(() => node.advanceTime(ms));
+      const next = node.timers.reduce((first, timer) =>
+        timer.dueAt < first.dueAt ? timer : first,
+      );
+      yield* this.#turns.take(() => node.fire(next));
     }
     yield* this.#turns.take(() => node.advanceTime(remainingMs));
   }
@@ -340,7 +343,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
       throw new MissingTargetError(`Node ${node.id} has no timer number ${place}`);
     if (node.nextTimerMs === Infinity)
       throw new MissingTargetError(`Node ${node.id} has no known timer to fire`);
-    return node.advanceTime(node.nextTimerMs);
+    return this.#turns.add(() => this.#pass(node, node.nextTimerMs));
   }
 
   *#start(count: number, topologyName = 'grid'): Turns {

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { defineNode, defineProtocol, Json, message, reply, request, type View } from 'maelstate';
-import { type AnyStateMachine, emit, setup } from 'xstate';
+import { type AnyStateMachine, assign, emit, setup } from 'xstate';
 import { play } from '../../../../src/testing.ts';
 import { modelCheckMachine } from '../model-check-machine.ts';
 
@@ -65,6 +65,26 @@ it.each(roles.flatMap((first) => roles.map((second) => ({ first, second }))))(
     });
     const areBothSyncing = [first, second].every((role) => role.endsWith('ing'));
     expect(problem).toBe(areBothSyncing ? undefined : 'seen');
+  },
+);
+
+it.each(['pass 100', 'fire n0'])(
+  '%s treats timers that are due together as separate steps',
+  async (step) => {
+    const count = assign({ term: ({ context }: any) => context.term + 1 });
+    const region = { after: { 100: { actions: count } } };
+    const machine = createMachine({
+      context: { term: 0 },
+      type: 'parallel',
+      states: { a: region, b: region },
+    });
+    const view: View<any> = {
+      node: ({ context }) => ({ term: context.term, waits: false }),
+      transitionInvariant: (before, after) =>
+        after.term! > before.term! + 1 ? 'skipped a term' : undefined,
+    };
+    const bounds = { operations: 0, script: `start 1\n${step}` };
+    expect((await modelCheckMachine(machine, 'echo', bounds, view)).end).toBe('complete');
   },
 );
 
