@@ -194,12 +194,14 @@ export class ActorReader {
     };
   }
 
-  /** A version that the actor has not reached was lost in a restore, so the watch starts over. */
+  /** A version that an active actor has not reached was lost in a restore, so the watch starts over. */
   async #watch(id: string, since: number | undefined): Promise<object> {
     if (since !== undefined) {
-      const getVersion = () => this.#store.state?.actors.get(id)?.version;
-      if ((getVersion() ?? -Infinity) < since) await this.#store.latest(); // This node may lag behind.
-      if ((getVersion() ?? Infinity) >= since) return this.changeFeed.after(id, since);
+      const getActor = () => this.#store.state?.actors.get(id);
+      if ((getActor()?.version ?? -Infinity) < since) await this.#store.latest(); // This node may lag behind.
+      const actor = getActor();
+      if (actor?.status !== 'active' || actor.version >= since)
+        return this.changeFeed.after(id, since);
     }
     await this.#readCurrent(id);
     return this.changeFeed.after(id, undefined);
