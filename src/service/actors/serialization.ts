@@ -185,6 +185,9 @@ export function unpack(
 }
 
 function defineEntries(target: object, entries: [unknown, unknown][]): void {
+  // Many other iterables, such as boxed strings, could share one long value.
+  if (!Array.isArray(entries) || !entries.every(Array.isArray))
+    throw new TypeError('Invalid list of properties');
   for (const [key, propertyValue] of entries) {
     if (typeof key !== 'string') throw new TypeError('Invalid property name');
     defineOwnProperty(target, key, propertyValue);

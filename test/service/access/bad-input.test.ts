@@ -102,6 +102,14 @@ test('a watch with a negative version waits for a change', async () => {
   expect((await watched).body.changes).toHaveLength(1);
 });
 
+test.each([
+  '[["Entries",1],["Object",2],"text"]',
+  '[["Entries",1],[2],"text"]',
+  '[["Entries",1],["Set",2],[3,3],"key"]',
+])('packed properties must be a list of pairs: %s', (text) => {
+  expect(() => unpack(text)).toThrow('Invalid list of properties');
+});
+
 test('a response that cannot be encoded becomes an indefinite error', async () => {
   const response = toHttpResponse({ type: 'send_ok', context: 1n as never }, true);
   expect([response.status, await response.json()]).toMatchObject([500, { code: 13 }]);

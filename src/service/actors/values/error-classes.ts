@@ -24,6 +24,8 @@ const MAX_HEAP_SCANS = 3;
 
 /** The known error prototypes, by lineage and then by source length. `null` marks an ambiguous entry. */
 const prototypes = new Map<string, Map<number, object | null>>();
+/** The keys of `prototypes`, by their form without a bundler's suffixes. */
+const variantsByLineage = new Map<string, string[]>();
 /** The prototypes of the classes that machine modules export, by lineage. */
 const exportedPrototypes = new Map<string, Set<object>>();
 const ids = new WeakMap<object, ErrorClassId>();
@@ -102,6 +104,7 @@ function findInLineage(lineage: string, sourceLength: number): object | null | u
   const exact = prototypes.get(lineage)?.get(sourceLength);
   if (exact) return exact;
   const variants = getVariants(lineage);
+  if (variants.length === 0) return undefined;
   const sameLength = variants
     .map((variant) => getCandidates(variant).get(sourceLength))
     .filter((prototype) => prototype !== undefined);
@@ -121,8 +124,7 @@ const removeSuffixes = (lineage: string) => lineage.replaceAll(/\$\d+(?=<|$)/g, 
 
 /** Returns the known lineages that differ from this one at most in a bundler's suffixes. */
 function getVariants(lineage: string): string[] {
-  const original = removeSuffixes(lineage);
-  return [...prototypes.keys()].filter((known) => removeSuffixes(known) === original);
+  return variantsByLineage.get(removeSuffixes(lineage)) ?? [];
 }
 
 const isBuiltIn = (names: readonly string[]) =>
@@ -130,8 +132,11 @@ const isBuiltIn = (names: readonly string[]) =>
   names.every((name, index) => (index ? name === 'Error' : builtIns.has(name)));
 
 function getCandidates(lineage: string): Map<number, object | null> {
-  const candidates = prototypes.get(lineage) ?? new Map<number, object | null>();
+  const known = prototypes.get(lineage);
+  if (known) return known;
+  const candidates = new Map<number, object | null>();
   prototypes.set(lineage, candidates);
+  variantsByLineage.set(removeSuffixes(lineage), [...getVariants(lineage), lineage]);
   return candidates;
 }
 
