@@ -89,16 +89,19 @@ const MAX_GROWTH_WHEN_FULL = 1000;
 /**
  * Checks a write while the state is at its size limit.
  *
+ * @param sentLength the length of the events that the write adds to the outbox
  * @throws RpcError if the write creates an actor or grows one by more than `MAX_GROWTH_WHEN_FULL`.
  */
 export function assertWithinStateLimit(
   id: string,
   before: PersistedActor | undefined,
   after: PersistedActor,
+  sentLength: number,
 ): void {
-  if (before && after.text.length <= before.text.length + MAX_GROWTH_WHEN_FULL) return;
+  const growth = after.text.length + sentLength - (before?.text.length ?? 0);
+  if (before && growth <= MAX_GROWTH_WHEN_FULL) return;
   const problem = before
-    ? `Actor "${id}" cannot grow by more than ${MAX_GROWTH_WHEN_FULL} characters`
+    ? `Actor "${id}" cannot grow by more than ${MAX_GROWTH_WHEN_FULL} characters, including the events that it sends`
     : `Cannot create actor "${id}"`;
   throw createStateLimitError(problem);
 }

@@ -110,6 +110,18 @@ test.each([
   expect(() => unpack(text)).toThrow('Invalid list of properties');
 });
 
+test('at the state limit, the events that an actor sends count as growth', async () => {
+  const { service, call } = await start(order, { maxState: 1 });
+  await service.start('a');
+  await service.send('large', { type: 'add', item: 'x'.repeat(1_100_000) });
+  for (let id = 0; (await call(post('start', { id: `${id}` }))).status === 200; id++)
+    await delay(50);
+  const forward = (length: number) =>
+    service.send('a', { type: 'forward', item: { type: 'note', text: 'x'.repeat(length) } });
+  await expect(forward(2000)).rejects.toMatchObject({ reason: 'abort' });
+  expect(await forward(100)).toMatchObject({ taken: true });
+});
+
 test('a response that cannot be encoded becomes an indefinite error', async () => {
   const response = toHttpResponse({ type: 'send_ok', context: 1n as never }, true);
   expect([response.status, await response.json()]).toMatchObject([500, { code: 13 }]);

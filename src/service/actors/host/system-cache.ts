@@ -154,7 +154,14 @@ export class SystemCache {
     let actor = before;
     if (system.hasChanged) {
       const change = buildPersistedChange(id, system, before, this.#environment);
-      if (command && isFull?.()) assertWithinStateLimit(id, before, change.actor);
+      if (command && isFull?.()) {
+        const sentLength = system.sent.reduce(
+          (sum, { event: { event, to } }) =>
+            sum + event.length + to.machine.length + to.id.length + (to.sessionId?.length ?? 0),
+          0,
+        );
+        assertWithinStateLimit(id, before, change.actor, sentLength);
+      }
       ({ actor } = change);
       // Discard the outgoing events of a failed step. A retry resumes from the previous state and
       // sends them again.
