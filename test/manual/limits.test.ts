@@ -66,6 +66,7 @@ const limits: Row[] = [
   ['Machine versions that', 'lineage.ts:MAX_LINEAGE_LENGTH'],
   ['Actors per list page', 'DEFAULT_LIST_LIMIT', 'actor-requests.ts:maximum'],
   ['Last-Event-ID', 'MAX_CHANGES', 'change-feed.ts:MAX_LENGTH'],
+  ["Length of an event's type", 'MAX_COUNTED_NAME_LENGTH'],
   ['Event size', 'delivery.ts:MAX_BYTES'],
   ['Chain of events', 'MAX_HOPS'],
   ['Concurrent deliveries', 'outbox-dispatcher.ts:MAX_CONCURRENT_REQUESTS', 'SLOT_COUNT'],

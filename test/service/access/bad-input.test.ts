@@ -122,6 +122,24 @@ test('at the state limit, the events that an actor sends count as growth', async
   expect(await forward(100)).toMatchObject({ taken: true });
 });
 
+test.each([
+  [1000, 1000, 200],
+  [1001, 1, 409],
+  [1, 1001, 409],
+])('a machine name of %i and a type of %i characters get HTTP %i', async (name, type, status) => {
+  const reply = sendTo(
+    ({ event }: any) => event.from,
+    ({ event }: any) => event.answer,
+  );
+  const { call } = await start(createMachine({ id: 'm', on: { ask: { actions: reply } } }));
+  const event = {
+    type: 'ask',
+    from: { machine: 'x'.repeat(name), id: 'b' },
+    answer: { type: 'x'.repeat(type) },
+  };
+  expect((await call(post('send', { id: 'a', event }))).status).toBe(status);
+});
+
 test('a response that cannot be encoded becomes an indefinite error', async () => {
   const response = toHttpResponse({ type: 'send_ok', context: 1n as never }, true);
   expect([response.status, await response.json()]).toMatchObject([500, { code: 13 }]);

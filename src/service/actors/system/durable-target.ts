@@ -1,11 +1,15 @@
 import { inspect } from 'node:util';
 import type { AnyEventObject } from 'xstate';
+import { quote } from '../../../node/wire/quote.ts';
 import { getCurrentSnapshot } from '../../../node/xstate/actor-internals.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 import { parseActorReference, type Reference } from '../messaging/reference.ts';
 import { isActor } from './persisted-actor.ts';
 import { machineDefinesEvent, stringifyStateValue } from './states.ts';
 import type { SystemActor } from './system-actor.ts';
+
+/** Traffic counters keep machine names and event types forever, and a user can supply both. */
+const MAX_COUNTED_NAME_LENGTH = 1000;
 
 /**
  * Returns the reference to the durable actor that a `sendTo` targets, or `undefined` if the target
@@ -22,6 +26,11 @@ export function resolveDurableTarget(
   // The outbox stores the type as JSON, and a machine can forward an event that a user supplied.
   if (to && typeof type !== 'string')
     throw new TypeError(`Cannot send an event to ${to.machine}/${to.id}: its type is not a string`);
+  if (to && Math.max(to.machine.length, type.length) > MAX_COUNTED_NAME_LENGTH) {
+    throw new TypeError(
+      `Cannot send ${quote(type)} to the machine ${quote(to.machine)}: the type and the name can each have at most ${MAX_COUNTED_NAME_LENGTH} characters`,
+    );
+  }
   if (to || !source || (isActor(target) && target !== source)) return to;
   const { logic, id } = source;
   const isItself = isActor(target);
