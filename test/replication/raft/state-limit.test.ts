@@ -71,6 +71,19 @@ describe('the state size limit', () => {
     expect(await put('more')).toMatchObject({ type: 'put_ok' });
   });
 
+  it('applies to a retry, which gets the cached reply or an indefinite error', async () => {
+    const node = startNode(texts, { nodeIds: ['n0'], options: { maxState: 100 * KB } });
+    const first = { type: 'put', name: 'first', text, msg_id: 1000, first_incomplete: 1000 };
+    expect(await node.ask(first)).toMatchObject({ type: 'put_ok' });
+    await node.ask({ type: 'remove', name: 'first' });
+    const count = await fill(node);
+    expect(await node.ask({ ...first, repeated_after_ms: 1 })).toMatchObject({ type: 'put_ok' });
+    expect(await node.ask({ type: 'put', name: 'new', text, repeated_after_ms: 0 })).toMatchObject({
+      code: 0,
+    });
+    expect(await node.ask({ type: 'count' })).toMatchObject({ count });
+  });
+
   it('is lowered to fit the memory that a restart needs, even if values are currently shared', () => {
     const MB = 1e6;
     const computeLimitMb = (value: unknown, available: number, maxLength = 400 * MB) => {

@@ -6,6 +6,7 @@ import type { Command } from '../service.ts';
 import type { PendingRaftRequest } from '../state/raft-state.ts';
 import { advanceCommitIndex, handleForward } from './leader.ts';
 import { serveRead } from './read-index.ts';
+import { findCachedReply } from '../state/client-sessions.ts';
 import { checkStateLimit } from './state-limit.ts';
 import type { RaftEvent, RaftClientRequest, RaftStep } from './step.ts';
 import { dequeueDurableMessages } from './persistence.ts';
@@ -115,13 +116,13 @@ export function handleClientRequest(step: RaftStep, request: RaftEvent): void {
     },
   };
   const isRead = !isMembershipChange && service.isRead(command);
-  const mayHaveBeenApplied = repeated_after_ms !== undefined;
-  const rejection =
-    isMembershipChange || isRead || mayHaveBeenApplied
-      ? undefined
-      : checkStateLimit(step, src, command);
+  const rejection = isMembershipChange || isRead ? undefined : checkStateLimit(step, src, command);
   if (rejection) {
-    step.reply(replyAddress, rejection);
+    const { clients, now } = state.applied;
+    const cached = client ? findCachedReply(clients, client.client, now) : undefined;
+    const text = `The outcome of the earlier attempt is unknown. ${rejection.message}`;
+    const isRetry = repeated_after_ms !== undefined;
+    step.reply(replyAddress, cached ?? (isRetry ? new RpcError('timeout', text) : rejection));
     return;
   }
   if (!state.requestCheck.isDue) scheduleRequestCheck(step);
