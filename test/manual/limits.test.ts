@@ -46,6 +46,7 @@ const limits: Row[] = [
   ['Outstanding requests per client', 'MAX_REPLIES'],
   ['Concurrent requests from one', 'service-client.ts:MAX_CONCURRENT_REQUESTS'],
   ['Client sessions retained', 'MAX_SESSIONS_PER_GENERATION'],
+  ['Error message that a session', 'MAX_CACHED_ERROR_LENGTH'],
   ["Line on a node's stdin", 'MAX_LINE_BYTES'],
   ['Idempotency keys retained', 'actors.ts:MAX_KEYS'],
   ['Classes in the inheritance chain', 'MAX_LINEAGE_CLASSES'],

@@ -1,8 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
-import { request, Type, VersionedMap } from 'maelstate/raft';
+import { request, RpcError, Type, VersionedMap } from 'maelstate/raft';
 import { seeded } from 'maelstate';
 import { startNode } from 'maelstate/testing';
 import { defineService } from '../../../src/replication/raft/define-service.ts';
+import {
+  cacheReply,
+  emptyClientSessions,
+  findCachedReply,
+} from '../../../src/replication/raft/state/client-sessions.ts';
 import { createInitialRaftState } from '../../../src/replication/raft/state/raft-state.ts';
 import { updateStateLimit } from '../../../src/replication/raft/steps/state-limit.ts';
 import { computeStateDiff } from '../../../src/replication/raft/state/state-summary.ts';
@@ -82,6 +87,16 @@ describe('the state size limit', () => {
       code: 0,
     });
     expect(await node.ask({ type: 'count' })).toMatchObject({ count });
+  });
+
+  it('does not let rejected requests cache long error messages', () => {
+    const client = { id: 'c1', msgId: 1, firstIncomplete: 0 };
+    const error = new RpcError('abort', 'x'.repeat(500_000));
+    const sessions = cacheReply(emptyClientSessions, client, error, 0);
+    expect(findCachedReply(sessions, client, 0)).toMatchObject({
+      code: 14,
+      message: `${'x'.repeat(1000)}…`,
+    });
   });
 
   it('is lowered to fit the memory that a restart needs, even if values are currently shared', () => {

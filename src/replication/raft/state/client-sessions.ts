@@ -66,6 +66,15 @@ const MAX_SESSIONS_PER_GENERATION = 5_000;
 /** Maximum number of outstanding requests, and therefore cached replies, per client. */
 const MAX_REPLIES = 10_000;
 
+/** A rejected request doesn't grow the state, so the state limit doesn't bound its cached reply. */
+const MAX_CACHED_ERROR_LENGTH = 1000;
+
+/** Copies the text, because a slice would keep the whole string in memory. */
+const clipErrorText = (text: string): string =>
+  text.length > MAX_CACHED_ERROR_LENGTH
+    ? JSON.parse(JSON.stringify(`${text.slice(0, MAX_CACHED_ERROR_LENGTH)}…`))
+    : text;
+
 /**
  * Assumed upper bound on the time from sending a request to appending it to the log, in
  * milliseconds.
@@ -176,7 +185,7 @@ export function cacheReply(
   }
   const saved: SavedReply =
     reply instanceof RpcError
-      ? { code: reply.code, text: reply.message }
+      ? { code: reply.code, text: clipErrorText(reply.message) }
       : { parts: reply as Json };
   client.replies.push([msgId, saved]);
   if (client === session) return clients;
