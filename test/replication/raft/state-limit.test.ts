@@ -78,11 +78,13 @@ describe('the state size limit', () => {
 
   it('applies to a retry, which gets the cached reply or an indefinite error', async () => {
     const node = startNode(texts, { nodeIds: ['n0'], options: { maxState: 100 * KB } });
-    const first = { type: 'put', name: 'first', text, msg_id: 1000, first_incomplete: 1000 };
-    expect(await node.ask(first)).toMatchObject({ type: 'put_ok' });
+    const first = { type: 'put', name: 'first', text, msg_id: 1, first_incomplete: 1 };
+    await node.ask({ type: 'count' }); // Wait for the election.
+    await node.tell(first, 'c2');
     await node.ask({ type: 'remove', name: 'first' });
     const count = await fill(node);
-    expect(await node.ask({ ...first, repeated_after_ms: 1 })).toMatchObject({ type: 'put_ok' });
+    await node.tell({ ...first, repeated_after_ms: 1 }, 'c2');
+    expect(node.sent.map(({ body }) => body.type)).toEqual(['put_ok', 'put_ok']);
     expect(await node.ask({ type: 'put', name: 'new', text, repeated_after_ms: 0 })).toMatchObject({
       code: 0,
     });
