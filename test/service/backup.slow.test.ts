@@ -1,4 +1,7 @@
+import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { ServiceProcess } from '../support/nats/service-process.ts';
@@ -76,6 +79,19 @@ test('a backup preserves a stored string that has the reserved number prefix', a
   await lab.run(['ask', 'add', JSON.stringify({ name: ` ${name}` }), ...address]);
   await lab.run(['backup', '--out', 'names', ...address]);
   expect(readFileSync(join(lab.folder, 'names'), 'utf8')).toContain(JSON.stringify([name]));
+});
+
+test('a backup preserves an exact number that an earlier release sends', async () => {
+  const server = createServer((_, response) =>
+    response.end('{"kind":"names","snapshot":[12345678901234567891,12345678901234567000]}'),
+  ).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await lab.run(['backup', '--out', 'numbers', '--address', address]);
+  server.close();
+  expect(readFileSync(join(lab.folder, 'numbers'), 'utf8')).toContain(
+    '["\uE000number:12345678901234567891",12345678901234567000]',
+  );
 });
 
 test.each([

@@ -1,6 +1,7 @@
 import { headers } from '@nats-io/nats-core';
 import { CHUNK_HEADER, type NatsTransport } from '../../transport/nats/nats-transport.ts';
 import { MessageChunker } from '../../transport/nats/message-chunker.ts';
+import { parseJson } from '../../node/wire/exact-json.ts';
 import { encodeInChunks } from '../../node/wire/json-slices.ts';
 import type { EndpointId, Json } from '../../node/wire/message.ts';
 import type { Backup } from '../backup.ts';
@@ -107,5 +108,6 @@ export async function fetchBackup(
     });
   });
   if (!data || data.length === 0) return undefined;
-  return (JSON.parse(Buffer.from(data).toString()) as Backup | null) ?? undefined;
+  // Earlier releases send stored exact numbers as numbers.
+  return (parseJson(Buffer.from(data).toString()) as Backup | null) ?? undefined;
 }

@@ -3,6 +3,7 @@ import https from 'node:https';
 import type { Backup } from '../../../service/backup.ts';
 import { decodePages } from '../../../service/backup-pages.ts';
 import { SERVICE_PORT } from '../../../service/service-port.ts';
+import { parseJson } from '../../../node/wire/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
 import { createUnavailableError } from './unavailable.ts';
@@ -106,7 +107,7 @@ async function* readBody(response: http.IncomingMessage, origin: string): AsyncG
 /** Parses a JSON object. Returns an empty object for invalid JSON, such as a login page. */
 function parseObject(text: string): object {
   try {
-    return Object(JSON.parse(text));
+    return Object(parseJson(text)); // Earlier releases send stored exact numbers as numbers.
   } catch {
     return {};
   }
