@@ -24,6 +24,11 @@ const RETRY_MS = 50;
 const BACKOFF_CAP_MS = 5000;
 const MAX_RETRY_MS = 60_000;
 
+/** The share of a queue that is acknowledged in one commit, and the limits of such a batch. */
+const BATCH_FRACTION = 0.1;
+const MAX_BATCH_SIZE = 500;
+const MAX_BATCH_MS = 5000;
+
 /** A warning is logged once a delivery has been retried for this long. */
 const WARN_AFTER_MS = 10_000;
 
@@ -173,14 +178,37 @@ export class OutboxDispatcher {
   }
 
   async #run(id: string, queue: Queue, pair: string): Promise<void> {
-    // The iterator visits deliveries that are added later and skips deliveries that are removed.
+    while (queue.deliveries.size > 0 && !this.#hasStopped) await this.#runBatch(id, queue);
+    this.#queues.delete(pair);
+  }
+
+  /**
+   * Delivers the first events of a queue in order, and commits their acknowledgments together. On
+   * PostgreSQL, each commit rewrites the sender's whole outbox. If the owner changes before the
+   * commit, the receiver deduplicates the repeated events.
+   */
+  async #runBatch(id: string, queue: Queue): Promise<void> {
+    const batchSize = Math.min(Math.ceil(queue.deliveries.size * BATCH_FRACTION), MAX_BATCH_SIZE);
+    const accepted: Delivery[] = [];
+    const commits: Promise<void>[] = [];
+    const commitAccepted = () => {
+      for (const delivery of accepted.splice(0))
+        commits.push(this.#settle(id, delivery, undefined));
+    };
+    const timer = batchSize > 1 ? setTimeout(commitAccepted, MAX_BATCH_MS).unref() : undefined;
+    let rejected: [Delivery, string] | undefined;
+    // The iterator skips deliveries that are removed.
     for (const delivery of queue.deliveries.values()) {
-      if (this.#hasStopped) break;
       const rejection =
         getPendingRejection(delivery) ?? (await this.#deliver(id, delivery, queue))?.refused;
-      await this.#settle(id, delivery, rejection);
+      if (rejection === undefined) accepted.push(delivery);
+      else rejected = [delivery, rejection];
+      if (rejected || accepted.length === batchSize || commits.length > 0) break;
     }
-    this.#queues.delete(pair);
+    clearTimeout(timer);
+    commitAccepted();
+    await Promise.all(commits);
+    if (rejected) await this.#settle(id, ...rejected);
   }
 
   /** Commits the outcome of a delivery. A commit can fail while this node stays the owner, so it is retried. */
