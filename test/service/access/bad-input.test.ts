@@ -252,6 +252,12 @@ test('a test is generated for an actor with many strings that look masked', asyn
   expect((await get('/a/history?as=test')).text).toContain('"49999(hidden)"');
 });
 
+test('the test for an actor without history fails instead of checking nothing', async () => {
+  const { service, get } = await start(order, { history: 0 });
+  await service.start('a');
+  expect((await get('/a/history?as=test')).text).toContain('assert.fail(');
+});
+
 test('a test is generated for a payload with a property named __proto__', async () => {
   const { service, get } = await start();
   await service.send('a', { type: 'add', item: JSON.parse('{"__proto__":1}') });
