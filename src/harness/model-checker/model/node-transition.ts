@@ -35,6 +35,12 @@ export interface NodeTransition {
   isTaken: boolean;
 }
 
+/** Returns whether a transition from `state` has no effect other than messages to other nodes. */
+export function changesNothing(transition: NodeTransition, state: number): boolean {
+  const { next, clientReplies, intermediateViewIds } = transition;
+  return next === state && clientReplies.length === 0 && intermediateViewIds.length === 0;
+}
+
 /** The local state of one node. */
 export interface LocalNodeState {
   node: number;

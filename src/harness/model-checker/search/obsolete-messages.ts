@@ -1,3 +1,4 @@
+import { changesNothing } from '../model/node-transition.ts';
 import type { TransitionFunction } from '../model/transition-function.ts';
 import { PairCache } from './interning.ts';
 import type { NetworkModel } from './network-model.ts';
@@ -79,8 +80,7 @@ class NodeFutures {
   #getRepliesIn(query: Query, state: number, message: number): number {
     const first = this.#behavior.peekTransition(message, state);
     if (!first) return HAS_EFFECT;
-    if (query === 'now')
-      return first.next === state && first.clientReplies.length === 0 ? first.sent : HAS_EFFECT;
+    if (query === 'now') return changesNothing(first, state) ? first.sent : HAS_EFFECT;
     const replies = this.getReplies('now', first.next, message);
     if (replies === HAS_EFFECT) return HAS_EFFECT;
     const { sent } = this.#behavior;

@@ -1,7 +1,12 @@
 import { type Bounds, MAX_FAULT_BOUND } from '../bounds.ts';
 import type { NodeEvent } from '../model/model-node.ts';
 import type { TransitionFunction } from '../model/transition-function.ts';
-import type { NodeTransition, LocalNodeState, TraceStep } from '../model/node-transition.ts';
+import {
+  changesNothing,
+  type NodeTransition,
+  type LocalNodeState,
+  type TraceStep,
+} from '../model/node-transition.ts';
 import type { Random } from '../../cluster/time/random.ts';
 import type { SendCause, NetworkModel } from './network-model.ts';
 import { GrowableInt32Array, TupleInterner } from './interning.ts';
@@ -282,15 +287,13 @@ export class StateSearch {
     }
   }
 
-  /**
-   * Returns whether delivering an inter-node message leaves its receiver unchanged and sends no
-   * reply to a client.
-   */
+  /** Returns whether a message is from a node, and its delivery has no effect except replies. */
   #changesNothing(message: number): boolean {
     const { behavior } = this.#model;
     const state = this.#current[behavior.getTargetNode(message)] as number;
-    const { next, clientReplies } = behavior.getTransition(message, state);
-    return next === state && clientReplies.length === 0 && behavior.isFromNode(message);
+    return (
+      changesNothing(behavior.getTransition(message, state), state) && behavior.isFromNode(message)
+    );
   }
 
   /** Increments one of the packed fault counts. Returns -1 if that exceeds its bound. */

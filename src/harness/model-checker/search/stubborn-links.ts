@@ -1,5 +1,5 @@
 import type { TransitionFunction } from '../model/transition-function.ts';
-import type { TraceStep } from '../model/node-transition.ts';
+import { changesNothing, type TraceStep } from '../model/node-transition.ts';
 import type { NetworkModel } from './network-model.ts';
 
 /**
@@ -89,8 +89,7 @@ export class StubbornLinks {
     for (const event of waiting) {
       const state = states[behavior.getTargetNode(event)] as number;
       const transition = behavior.getTransition(event, state);
-      if (transition.sent === 0 || transition.next !== state || transition.clientReplies.length > 0)
-        continue;
+      if (transition.sent === 0 || !changesNothing(transition, state)) continue;
       const replies = behavior.sent
         .appendTo([], transition.sent)
         .filter((message) => !inFlightClasses.has(behavior.getMessageClass(message)));
