@@ -260,6 +260,11 @@ export class ClientHistories implements ClientModel {
     return isWrite(this.#workload, this.operations[operation]!);
   }
 
+  /** Returns whether an operation completed with `ok`, or is a read that reported a missing key. */
+  #hasSucceeded(operation: number, status: OperationStatus): boolean {
+    return status?.end?.type === 'ok' || (hasUnmetCondition(status) && !this.#isWrite(operation));
+  }
+
   #recordReads(statuses: readonly OperationStatus[]): void {
     const isSuccessfulWrite = (index: number) =>
       this.#isWrite(index) && statuses[index]?.end?.type === 'ok';
@@ -279,7 +284,7 @@ export class ClientHistories implements ClientModel {
     if (violation) return { kind: 'history', text: summarizeFinding(violation) };
     const succeeded = statuses
       .slice(0, this.#firstFinalIndex)
-      .flatMap((status, index) => (status?.end?.type === 'ok' ? index : []));
+      .flatMap((status, index) => (this.#hasSucceeded(index, status) ? index : []));
     for (const [index, status] of statuses.entries()) {
       if (hasUnmetCondition(status)) this.#conditional.add(index);
     }

@@ -75,6 +75,13 @@ it.each([
   },
 );
 
+it('verify counts a read of a missing key as a success', async () => {
+  const read = { actions: reply(() => new RpcError(20, 'no such key')) };
+  const node = createMachine({ on: { read } });
+  const result = await modelCheckMachine(node, 'lin-kv', { nodeCount: 1, operations: ['read 0'] });
+  expect([result.end, result.doubt]).toEqual(['complete', undefined]);
+});
+
 it('a goal is not reached while settled returns undefined', async () => {
   const view: View<any> = {
     node: () => ({}),
