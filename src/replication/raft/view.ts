@@ -162,10 +162,15 @@ function compareLogs(node: IdentifiedView, otherNode: IdentifiedView): number | 
   return mismatch;
 }
 
+/** The logs that `view.node` returned. A view that reuses the invariant may update its own in place. */
+const immutableLogs = new WeakSet<readonly LogBox[]>();
+
 /** Returns the first position at which two views of a node may hold different slots. */
 function findChange(before: NodeView, after: NodeView): number {
   const { log = [], logBase = 0 } = after;
-  return logBase === (before.logBase ?? 0) ? logBase + countSharedItems(before.log ?? [], log) : 0;
+  if (!before.log || !immutableLogs.has(before.log) || !immutableLogs.has(log)) return 0;
+  if (logBase !== (before.logBase ?? 0)) return 0;
+  return logBase + countSharedItems(before.log, log);
 }
 
 let lastCount: { items: unknown; otherItems: unknown; count: number } | undefined;
@@ -215,12 +220,13 @@ function getLogBoxes(log: RaftLog, commitIndex: number): readonly LogBox[] {
     boxes.push(getEntryBox(entries[index]!, index < committed));
   if (entries[0]) boxesByFirstEntry.set(entries[0], { entries, committed, boxes });
   boxesByLog.set(log, { commitIndex, boxes });
+  immutableLogs.add(boxes);
   return boxes;
 }
 
 /**
  * Caches the display box of each entry: uncommitted at index 0, and committed at index 1. Boxes are
- * frozen, so that the harness doesn't copy them after every step.
+ * frozen, so that the harness doesn't record them after every step.
  */
 const boxesByEntry = [new WeakMap<Entry, LogBox>(), new WeakMap<Entry, LogBox>()] as const;
 

@@ -19,13 +19,23 @@ describe("the Raft view's state abstraction", () => {
 });
 
 it("the Raft view's invariant gives the same result whichever logs it checked before", () => {
-  const boxes = [1, 2].flatMap((term) =>
-    [false, true].map((isCommitted) => ({ text: 'x', term, isCommitted })),
-  );
-  const log = fc.record({
-    log: fc.array(fc.constantFrom(...boxes), { maxLength: 4 }),
-    logBase: fc.constantFrom(0, 0, 0, 1),
-  });
+  const entries = [1, 2].map((term) => ({ term }));
+  const log = fc
+    .tuple(fc.array(fc.constantFrom(...entries), { maxLength: 4 }), fc.nat(4), fc.nat(3))
+    .map(([items, commitIndex, choice]) => {
+      const persistent = { log: { base: 0, from: () => items }, currentTerm: 1, votedFor: null };
+      const context = {
+        persistent,
+        commitIndex,
+        election: { votes: [] },
+        applied: {},
+        nodeIds: [],
+      };
+      return {
+        ...view.node({ value: 'follower', context } as never),
+        logBase: Number(choice === 0),
+      };
+    });
   fc.assert(
     fc.property(fc.array(fc.tuple(log, log)), (states) => {
       for (const state of states) {
@@ -39,4 +49,14 @@ it("the Raft view's invariant gives the same result whichever logs it checked be
       }
     }),
   );
+});
+
+it("the Raft view's invariant notices an update in place of another view's log", () => {
+  const nodes = ['n0', 'n1'].map((id) => ({
+    id,
+    log: [{ text: 'x', term: 1, isCommitted: true }],
+  }));
+  expect(view.invariant!(nodes)).toBeUndefined();
+  nodes[1]!.log[0]!.term = 2;
+  expect(view.invariant!(nodes)).toBe('two different entries are committed at index 1');
 });
