@@ -85,7 +85,7 @@ const END_DESCRIPTIONS: Record<SearchEndReason, string> = {
   stopped: 'interrupted',
   doubtful: 'the evidence for a verdict is missing',
   endless:
-    'limit reached: this node reads the clock, so its state space is infinite. Set --timers, or define view.counts',
+    'limit reached: this node or its view reads the clock, so its state space is infinite. Set --timers, or define view.counts',
 };
 
 /** Explains why a search ended. For the verdict UNKNOWN, this is the reason. */

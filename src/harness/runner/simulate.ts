@@ -11,6 +11,7 @@ import { createRandomSources } from '../cluster/time/random.ts';
 import { SimulatedClock } from '../cluster/time/simulated-clock.ts';
 import { ClockSkewTracker } from '../cluster/time/clock-skew-tracker.ts';
 import { SimulatedDiskRegistry } from '../cluster/disks/simulated-disk.ts';
+import { getSetupType } from '../workloads/workload.ts';
 import { MachineHost } from '../cluster/hosts/machine-host.ts';
 import type { SimulatedNode } from '../cluster/simulated-node/simulated-node.ts';
 import type { Journal } from '../cluster/network/network.ts';
@@ -19,7 +20,7 @@ import {
   hasNodeMicrotasks,
   drainNodeMicrotasks,
 } from '../cluster/sandbox/async-sandbox.ts';
-import type { TestOptions } from './test-options.ts';
+import { resolveTestWorkload, type TestOptions } from './test-options.ts';
 import { type TestOutcome, type TestProgress, TestRun } from './test-run.ts';
 import { createUnknownFinding } from '../checkers/finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
@@ -117,6 +118,7 @@ async function run(
   const wallClocks = new ClockSkewTracker();
   const host = new MachineHost({
     program,
+    setupType: getSetupType(resolveTestWorkload(options)),
     areModulesIsolated,
     clock,
     random: random.nodes,

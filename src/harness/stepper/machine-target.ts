@@ -7,7 +7,7 @@ import { createNodeStoppedFinding } from '../cluster/simulated-node/invariant-mo
 import { RealIoDetector } from '../cluster/hosts/real-io-detector.ts';
 import { isStateMachine } from '../../node/xstate/internals.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import type { Workload } from '../workloads/workload.ts';
+import { getSetupType, type Workload } from '../workloads/workload.ts';
 import type { ScenarioTarget } from './stepper.ts';
 
 /**
@@ -33,6 +33,7 @@ export function createMachineTarget(
     return new SimulatedNode({
       id,
       program,
+      setupType: getSetupType(workload),
       isApart: isolateModules,
       disk: program.stores ? new MemoryDisk(soon) : undefined,
       generateSeed: () => seed + 10 * starts++,

@@ -8,6 +8,8 @@ export interface StepperNode {
   readonly isRunning: boolean;
   /** The machine's most recent state value and context, or `undefined` for an external process. */
   readonly snapshot: { value: unknown; context: unknown } | undefined;
+  /** Whether a simulated node has yet to reply to `init` or to the workload's setup request. */
+  readonly isSettingUp?: boolean;
   /** The pending timers, in the order in which they were set. Empty for an external process. */
   readonly timers: readonly PausableTimer[];
   /** The time until the next timer is due, or `Infinity` if no timer is known. */

@@ -138,3 +138,8 @@ export interface Workload {
   /** Creates the checker that validates a test's history. */
   createChecker(settings: Settings): Checker;
 }
+
+/** Returns the type of the request that follows `init`, if the workload has one. */
+export function getSetupType(workload: Workload): string | undefined {
+  return workload.setUp?.('n0', { n0: [] }).type;
+}

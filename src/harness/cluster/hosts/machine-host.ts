@@ -14,6 +14,8 @@ import type { Host, HostedNode, NodeCallbacks } from './host.ts';
 
 interface MachineHostOptions {
   program: NodeProgram;
+  /** The type of the workload's setup request, if it has one. */
+  setupType?: string | undefined;
   /**
    * Whether each node loads its own instance of the module, so that nodes don't share module-level
    * variables.
@@ -79,6 +81,7 @@ export class MachineHost implements Host {
     const node: SimulatedNode = new SimulatedNode({
       id,
       program,
+      setupType: this.#options.setupType,
       isApart: areModulesIsolated,
       clock,
       disk,

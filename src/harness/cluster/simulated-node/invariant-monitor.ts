@@ -1,12 +1,15 @@
-import type { NodeView, View } from '../../../node/api/view.ts';
+import type { View } from '../../../node/api/view.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import type { Finding } from '../../checkers/finding.ts';
 import { createNodeViolation } from '../network/protocol-warnings.ts';
+import { areRecordingsEqual, hasHiddenState } from './recorded-value.ts';
 import { validateView } from './validate-view.ts';
 import {
+  type CapturedView,
   captureView,
   checkInvariant,
   checkTransitionInvariant,
+  ignoreErrorDuringSetup,
   type ViewedNode,
 } from './view-checks.ts';
 
@@ -19,9 +22,9 @@ interface MonitoredNode extends ViewedNode {
 }
 
 /** The most recent view of a running node. */
-interface Observation {
+interface Observation extends CapturedView {
   node: MonitoredNode;
-  view: NodeView;
+  snapshot: unknown;
   /** Whether the view read the clock, so that it can change without a step of the node. */
   readsClock: boolean;
 }
@@ -68,7 +71,7 @@ export function createNodeStoppedFinding(node: EndpointId, failure?: string): Fi
 export class InvariantMonitor {
   readonly #view: View<never>;
   readonly #observations = new Map<EndpointId, Observation>();
-  /** The nodes whose machine has started at least once. */
+  /** The nodes that have had a view at least once. */
   readonly #startedNodeIds = new Set<EndpointId>();
   #stateViolation: MonitoredViolation | undefined;
 
@@ -96,37 +99,47 @@ export class InvariantMonitor {
       // A restarted node is a new object and has no previous state.
       const before = observed?.node === node ? observed : undefined;
       if (before && node.isRunning && !before.readsClock && !activeNodes.includes(node)) continue;
-      const view = this.#observe(node, before?.view);
-      if (view === observed?.view) continue;
-      changedNodeId = id;
-      const name = before && view && checkTransitionInvariant(this.#view, id, before.view, view);
-      if (name)
-        transitionViolation ??= createInvariantViolation(id, name.slice(id.length + 1), name);
+      const after = this.#observe(node, before);
+      if (!before || !after) {
+        if (after !== observed) changedNodeId = id;
+      } else if (!areRecordingsEqual(before.recording, after.recording)) {
+        changedNodeId = id;
+        const name = checkTransitionInvariant(this.#view, id, before, after);
+        if (name)
+          transitionViolation ??= createInvariantViolation(id, name.slice(id.length + 1), name);
+      } else if (hasHiddenState(after.recording) || before.isSettingUp !== after.isSettingUp) {
+        // The state invariant may give another result, although the recordings are equal.
+        if (after.snapshot !== before.snapshot) changedNodeId = id;
+        else changedNodeId ??= this.#stateViolation?.node ?? id;
+      }
     }
     if (changedNodeId !== undefined && this.#startedNodeIds.size === nodes.length)
       this.#stateViolation = this.#checkState(nodes, changedNodeId);
     return transitionViolation ?? this.#stateViolation;
   }
 
-  /** Records and returns a node's view, or `undefined` if its machine isn't running. */
-  #observe(node: MonitoredNode, previous: NodeView | undefined): NodeView | undefined {
+  /** Records and returns a node's view, or `undefined` if it has none or isn't running. */
+  #observe(node: MonitoredNode, previous: Observation | undefined): Observation | undefined {
     const { id, isRunning, snapshot, clockReads } = node;
-    if (snapshot) this.#startedNodeIds.add(id);
-    if (!isRunning || !snapshot) {
+    const captured = isRunning ? captureView(this.#view, node, previous) : undefined;
+    if (isRunning ? captured : snapshot) this.#startedNodeIds.add(id);
+    if (!captured) {
       this.#observations.delete(id);
       return undefined;
     }
-    const view = node.observe!(() => captureView(this.#view, snapshot, previous));
-    this.#observations.set(id, { node, view, readsClock: node.clockReads !== clockReads });
-    return view;
+    const observation = { ...captured, node, snapshot, readsClock: node.clockReads !== clockReads };
+    this.#observations.set(id, observation);
+    return observation;
   }
 
   #checkState(nodes: readonly MonitoredNode[], cause: EndpointId): MonitoredViolation | undefined {
-    const running = nodes.flatMap(({ id }) => {
-      const observation = this.#observations.get(id);
-      return observation ? { ...observation.view, id } : [];
-    });
-    const problem = checkInvariant(this.#view, running);
+    const observations = nodes.flatMap(({ id }) => this.#observations.get(id) ?? []);
+    // No node has run since its observation, so the views don't need to be restored.
+    const running = observations.map(({ view, node }) => ({ ...view, id: node.id }));
+    const problem = ignoreErrorDuringSetup(
+      observations.some(({ isSettingUp }) => isSettingUp),
+      () => checkInvariant(this.#view, running),
+    );
     return problem === undefined
       ? undefined
       : createInvariantViolation(cause, `violated an invariant: ${problem}`, problem);

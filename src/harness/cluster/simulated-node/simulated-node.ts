@@ -37,6 +37,8 @@ export interface IdCounters {
 interface SimulatedNodeOptions extends Pick<NodeEnvironment, 'chooseRequestId' | 'observeIds'> {
   id: EndpointId;
   program: NodeProgram;
+  /** The type of the workload's setup request, which follows `init` on every start. */
+  setupType?: string | undefined;
   /** Whether each start loads a fresh instance of the node's module, as a new process would. */
   isApart?: boolean | undefined;
   /** The clock that all nodes share. If omitted, the node gets its own clock. */
@@ -88,6 +90,8 @@ export class SimulatedNode {
   #isRunning = false;
   /** How often the node or its view has read the clock. */
   clockReads = 0;
+  /** Whether the node has yet to reply to `init` or to the workload's setup request. */
+  isSettingUp = true;
 
   constructor(options: SimulatedNodeOptions) {
     installGlobalFakes(); // Route the global clock, random, and timer functions to the node's sandbox.
@@ -169,6 +173,7 @@ export class SimulatedNode {
     const { getSkewMs, soon, send, log, onEnd, inspect, onActor, onOutsideWork } = this.#options;
     const onUse = (use: SandboxUsage) => this.#recordUse(use);
     const seed = this.#options.generateSeed();
+    const lastSetupReply = `${this.#options.setupType ?? 'init'}_ok`;
     const timers = new PausableClock(this.#time, (callback) => {
       try {
         runInSandbox(sandbox, callback);
@@ -206,7 +211,10 @@ export class SimulatedNode {
       generateSeed: () => seed,
       send: (message, msgId) => {
         const copy = cloneMessage(message, msgId);
-        notifyHarness(() => send(copy));
+        notifyHarness(() => {
+          if (this.isSettingUp && copy.body.type === lastSetupReply) this.isSettingUp = false;
+          send(copy);
+        });
       },
       log: (text) => notifyHarness(() => log(text)),
       store: store && createPausableStore(store, timers),
@@ -228,6 +236,7 @@ export class SimulatedNode {
     this.#actors = actors;
     this.#host = host;
     this.#isRunning = true;
+    this.isSettingUp = true;
   }
 
   /** Delivers a copy of a message to the node. */

@@ -1,7 +1,7 @@
 import type { AnyActorRef } from 'xstate';
 import type { NodeProgram } from '../../../node/api/define-node.ts';
 import { UNOBSERVED_MSG_ID } from '../../../node/api/reply.ts';
-import type { NodeView, View } from '../../../node/api/view.ts';
+import type { View } from '../../../node/api/view.ts';
 import { isEventDriven } from '../../../node/xstate/actor-state.ts';
 import { getParentActor } from '../../../node/xstate/internals.ts';
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
@@ -10,7 +10,7 @@ import type { PausableTimer } from '../../cluster/time/pausable-clock.ts';
 import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
 import { type IdCounters, SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
 import { serializeState, WithSharing } from '../../cluster/simulated-node/serialize-state.ts';
-import { captureView } from '../../cluster/simulated-node/view-checks.ts';
+import { type CapturedView, captureView } from '../../cluster/simulated-node/view-checks.ts';
 import { consumeNodeMicrotaskFlag } from '../../cluster/sandbox/async-sandbox.ts';
 import { getCurrentSandbox, runInSandbox } from '../../cluster/sandbox/sandbox.ts';
 import { createNodeStoppedFinding } from '../../cluster/simulated-node/invariant-monitor.ts';
@@ -93,7 +93,7 @@ export class ModelNode {
   /** For each timer, its index before the last event, or -1 if that event set it. */
   timerOrigins: readonly number[] = [];
   /** The node's view before each disk sync, other callback, or setup request of the last event. */
-  intermediateViews: NodeView[] = [];
+  intermediateViews: CapturedView[] = [];
 
   /**
    * @param requests The setup requests to deliver on every start, beginning with `init`.
@@ -119,6 +119,7 @@ export class ModelNode {
     this.#node = new SimulatedNode({
       id,
       program,
+      setupType: requests[1]?.type,
       clock: this.#clock,
       getSkewMs: () => this.#skewMs,
       generateSeed: () => seed + 10 * (this.#starts - 1),
@@ -163,6 +164,15 @@ export class ModelNode {
   /** Calls a function of the module's view, which sees this node's clock. */
   observe<T>(read: () => T): T {
     return this.#node.observe(read);
+  }
+
+  get isSettingUp(): boolean {
+    return this.#node.isSettingUp;
+  }
+
+  /** Whether nodes are known to update their context in place. */
+  get updatesInPlace(): boolean {
+    return this.#mode.countsSharing ?? false;
   }
 
   /** The type of the setup request that the node hasn't replied to, if any. */
@@ -351,9 +361,8 @@ export class ModelNode {
   }
 
   #recordView(): void {
-    const { snapshot } = this;
-    if (this.#view && snapshot)
-      this.intermediateViews.push(this.observe(() => captureView(this.#view!, snapshot)));
+    const view = this.#view && captureView(this.#view, this);
+    if (view) this.intermediateViews.push(view);
   }
 }
 

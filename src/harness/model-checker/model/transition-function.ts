@@ -1,9 +1,19 @@
-import type { NodeView, View } from '../../../node/api/view.ts';
+import type { View } from '../../../node/api/view.ts';
 import type { Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import { IncomparableValue, serializeState } from '../../cluster/simulated-node/serialize-state.ts';
-import { captureView, checkTransitionInvariant } from '../../cluster/simulated-node/view-checks.ts';
+import {
+  areRecordingsEqual,
+  hasHiddenState,
+  recordValue,
+} from '../../cluster/simulated-node/recorded-value.ts';
+import {
+  type CapturedView,
+  captureView,
+  checkTransitionInvariant,
+  restoreView,
+} from '../../cluster/simulated-node/view-checks.ts';
 import { StateEquivalence, type NodeStateOutline } from './state-equivalence.ts';
 import type { NetworkModel } from '../search/network-model.ts';
 import { PairCache, StringInterner, TupleInterner } from '../search/interning.ts';
@@ -17,8 +27,10 @@ import type { Symmetry } from './symmetry.ts';
  */
 const MAX_CACHED_NODES = 5000;
 
-/** The index of a stopped node's view in `TransitionFunction.views`. */
-export const STOPPED_VIEW_ID = 0;
+/** The index in `TransitionFunction.views` for a node that is stopped or has no view yet. */
+export const NO_VIEW_ID = 0;
+
+const EMPTY_VIEW: CapturedView = { view: {}, recording: recordValue({}), isSettingUp: false };
 
 /**
  * The memoized transition function of the nodes. A transition depends only on the node's state and
@@ -28,7 +40,7 @@ export const STOPPED_VIEW_ID = 0;
 export class TransitionFunction {
   readonly states: LocalNodeState[] = [];
   /** The distinct node views. */
-  readonly views: NodeView[] = [];
+  readonly views: CapturedView[] = [EMPTY_VIEW];
   /** Interns the lists of messages that a node sends in one transition. ID 0 is the empty list. */
   readonly sent = new TupleInterner();
   /** The taken transitions that changed a node's state. */
@@ -73,7 +85,7 @@ export class TransitionFunction {
     this.#equivalence = new StateEquivalence(view?.counts);
     this.countsTime = countsTime;
     this.symmetry = symmetry;
-    this.#internView();
+    this.#viewIds.intern('no view');
     this.sent.intern(new Int32Array());
   }
 
@@ -203,6 +215,9 @@ export class TransitionFunction {
     const sent = node.handleAndWatch(this.getEvent(event));
     const transition = this.recordTransition(node, sent, state, event);
     this.#transitionIds.add(state, event, transition.id);
+    const { recording } = this.views[this.states[transition.next]!.viewId]!;
+    // The node's next step could change a view that can't be restored.
+    if (node.updatesInPlace && hasHiddenState(recording)) return transition;
     this.#cachedNodes.set(transition.next, node);
     if (this.#cachedNodes.size > MAX_CACHED_NODES)
       this.#cachedNodes.delete(this.#cachedNodes.keys().next().value as number);
@@ -330,16 +345,19 @@ export class TransitionFunction {
 
   /** Returns a node's view and failure after a step from state `before`. */
   #observe(modelNode: ModelNode, before: number): Pick<LocalNodeState, 'viewId' | 'failure'> {
-    const { id, snapshot } = modelNode;
     const viewId = this.#internView(modelNode);
     const previous = this.states[before];
     const viewIds = modelNode.intermediateViews.map((view) => this.#internNodeView(view));
-    if (previous?.isRunning) viewIds.unshift(previous.viewId);
-    if (snapshot) viewIds.push(viewId);
+    if (previous && previous.viewId !== NO_VIEW_ID) viewIds.unshift(previous.viewId);
+    if (viewId !== NO_VIEW_ID) viewIds.push(viewId);
     let violation: string | undefined;
     for (let index = 1; this.#view && index < viewIds.length; index++) {
       const [from, to] = [this.views[viewIds[index - 1]!]!, this.views[viewIds[index]!]!];
-      if (from !== to) violation ??= checkTransitionInvariant(this.#view, id, from, to);
+      // The end of the setup gives an unchanged view a new ID.
+      const isSame =
+        from === to ||
+        (from.isSettingUp !== to.isSettingUp && areRecordingsEqual(from.recording, to.recording));
+      if (!isSame) violation ??= checkTransitionInvariant(this.#view, modelNode.id, from, to);
     }
     return { viewId, failure: modelNode.failure ?? violation };
   }
@@ -391,18 +409,26 @@ export class TransitionFunction {
   }
 
   /** Interns the view of a node and returns its ID. */
-  #internView(node?: ModelNode): number {
-    const snapshot = node?.snapshot;
-    const view =
-      snapshot && this.#view ? node.observe(() => captureView(this.#view!, snapshot)) : {};
-    return this.#internNodeView(view, snapshot ? undefined : 'it does not run');
+  #internView(node: ModelNode): number {
+    if (!node.snapshot) return NO_VIEW_ID;
+    if (!this.#view) return this.#internNodeView(EMPTY_VIEW);
+    const hasReadClock = node.usage.has('clock');
+    const captured = captureView(this.#view, node);
+    if (!hasReadClock && isOnlyDisplayed(this.#view, captured)) node.usage.delete('clock');
+    return captured ? this.#internNodeView(captured) : NO_VIEW_ID;
   }
 
-  #internNodeView(view: NodeView, key = serializeState(view)): number {
-    const number = this.#viewIds.intern(key);
+  #internNodeView(view: CapturedView): number {
+    const number = this.#viewIds.intern(`${view.isSettingUp} ${serializeState(restoreView(view))}`);
     this.views[number] ??= view;
     return number;
   }
+}
+
+/** Returns whether no check uses a node's view, so that it may read the clock at no cost. */
+function isOnlyDisplayed(view: View<never>, captured: CapturedView | undefined): boolean {
+  const isChecked = view.invariant ?? view.transitionInvariant ?? view.settled ?? view.counts;
+  return !isChecked && !(captured && 'waits' in captured.view);
 }
 
 function getEventKind(event: NodeEvent): EventKind {

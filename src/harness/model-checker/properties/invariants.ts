@@ -1,10 +1,14 @@
 import type { NodeView, View } from '../../../node/api/view.ts';
-import { checkInvariant } from '../../cluster/simulated-node/view-checks.ts';
+import {
+  checkInvariant,
+  ignoreErrorDuringSetup,
+  restoreView,
+} from '../../cluster/simulated-node/view-checks.ts';
 import type { NodeFrame } from '../../player/frame.ts';
 import { clusterMilestones, type ClusterObservation } from '../../player/goals.ts';
 import { describeDeadlock } from '../../stepper/deadlock.ts';
 import type { LocalNodeState } from '../model/node-transition.ts';
-import { STOPPED_VIEW_ID } from '../model/transition-function.ts';
+import { NO_VIEW_ID } from '../model/transition-function.ts';
 import type { FinalReadChecker } from './final-reads.ts';
 import type { Model } from './model-stepper.ts';
 import type { Violation } from './violation.ts';
@@ -115,14 +119,18 @@ export class Invariants {
     const { model, view } = this.#options;
     const cached = this.#viewResults[this.#views.intern(viewIds)];
     if (cached) return cached;
-    const nodeViews = viewIds.map((viewId) => model.behavior.views[viewId]!);
+    const captured = viewIds.map((viewId) => model.behavior.views[viewId]!);
+    const nodeViews = captured.map(restoreView);
     this.#recordMilestones(nodeViews);
     const running = nodeViews.flatMap((nodeView, node) =>
-      viewIds[node] === STOPPED_VIEW_ID ? [] : { ...nodeView, id: `n${node}` },
+      viewIds[node] === NO_VIEW_ID ? [] : { ...nodeView, id: `n${node}` },
     );
+    const isSettingUp = captured.some((nodeView) => nodeView.isSettingUp);
     const result = {
-      problem: view && checkInvariant(view, running),
-      isSettled: !running.some(({ waits }) => waits) && (!view?.settled || !!view.settled(running)),
+      problem: view && ignoreErrorDuringSetup(isSettingUp, () => checkInvariant(view, running)),
+      isSettled:
+        !running.some(({ waits }) => waits) &&
+        (!view?.settled || !!ignoreErrorDuringSetup(isSettingUp, () => view.settled!(running))),
     };
     this.#viewResults.push(result);
     return result;
@@ -169,7 +177,7 @@ export class Invariants {
               id: `n${node}`,
               awaits,
               pendingSetup,
-              view: behavior.views[viewId] as NodeView,
+              view: restoreView(behavior.views[viewId]!),
               isAsked: awaitedNodes.includes(node),
             },
       ),

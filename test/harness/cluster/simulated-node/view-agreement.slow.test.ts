@@ -1,5 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
-import { defineNode, defineProtocol, Json, message, reply, request, type View } from 'maelstate';
+import {
+  defineNode,
+  defineProtocol,
+  Json,
+  message,
+  type NodeView,
+  reply,
+  request,
+  RpcError,
+  type View,
+} from 'maelstate';
 import {
   type AnyStateMachine,
   assign,
@@ -12,10 +22,13 @@ import {
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
 import { runSimulation } from '../../../../src/harness/runner/simulate.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
-import { play, verify } from '../../../../src/testing.ts';
+import { play, simulate, verify } from '../../../../src/testing.ts';
 
 const protocol = defineProtocol({
   echo: request({ echo: Json }, { echo: Json }),
+  topology: request({ topology: Json }),
+  broadcast: request({ message: Json }),
+  read: request({}, { messages: Json }),
   ping: message(),
   pong: message(),
 });
@@ -65,17 +78,18 @@ const createMachine = (config: object) =>
 interface Subject {
   machine: AnyStateMachine;
   view: View<any>;
+  workload?: 'echo' | 'broadcast';
   stores?: boolean;
   faults?: Fault[];
 }
 
 /** Each tool runs two nodes, and returns the violation that it reports. */
 const tools = {
-  async simulator({ machine, view, stores = false, faults = [] }: Subject) {
+  async simulator({ machine, view, workload = 'echo', stores = false, faults = [] }: Subject) {
     const { results } = await runSimulation({
       program: { ...defineNode({ machine, stores } as never).create({}), view },
       options: completeOptions({
-        workload: 'echo',
+        workload,
         nodeCount: 2,
         timeLimit: 4,
         rate: 10,
@@ -85,22 +99,23 @@ const tools = {
       }),
     });
     const found = results.findings.filter(({ type }) => type === 'broken rule');
-    if (found.length === 0) expect(results['valid?']).toBe(true);
+    if (found.length === 0 && workload === 'echo') expect(results['valid?']).toBe(true);
     return found.map(({ name }) => name).join();
   },
-  async stepper({ machine, view, stores = false, faults = [] }: Subject) {
+  async stepper({ machine, view, workload = 'echo', stores = false, faults = [] }: Subject) {
     const restart = faults.some(({ kind }) => kind === 'kill') ? 'kill n0\nrestart n0\n' : '';
-    const choices = `start 2\n${restart}ask n0 echo 1\nask n1 echo 2\ndeliver`;
+    const requests = workload === 'echo' ? 'ask n0 echo 1\nask n1 echo 2\n' : '';
+    const choices = `start 2\n${restart}${requests}deliver`;
     const node = defineNode({ machine, stores } as never);
-    return (await play({ node, view, workload: 'echo', choices })).join();
+    return (await play({ node, view, workload, choices })).join();
   },
-  async verify({ machine, view, stores = false, faults = [] }: Subject) {
+  async verify({ machine, view, workload = 'echo', stores = false, faults = [] }: Subject) {
     const { complete, problem, reason } = await verify({
       node: defineNode({ machine, stores } as never),
       view,
-      workload: 'echo',
+      workload,
       nodeCount: 2,
-      operations: 2,
+      operations: workload === 'echo' ? 2 : 0,
       kills: faults.filter(({ kind }) => kind === 'kill').length,
     });
     return complete ? '' : (problem ?? `UNKNOWN: ${reason}`);
@@ -113,6 +128,32 @@ const environments: Record<string, Pick<Subject, 'stores' | 'faults'> & { logLen
   'a disk': { stores: true },
   'a restart': { faults: [{ kind: 'kill', from: 1, to: 2, nodes: ['n0'] }] },
   'a pause': { faults: [{ kind: 'pause', from: 1, to: 3, nodes: ['n0'] }] },
+};
+
+class PrivateCounter {
+  #count = 0;
+  add(): void {
+    this.#count++;
+  }
+  toJSON(): number {
+    return this.#count;
+  }
+}
+
+/** Objects that hold a number and are updated in place. */
+const boxes: Record<string, { create(): any; add(box: any): unknown; read(box: any): number }> = {
+  'an array': { create: () => [], add: (box) => box.push({}), read: (box) => box.length },
+  'a typed array': {
+    create: () => new Uint32Array(1),
+    add: (box) => box[0]++,
+    read: (box) => box[0],
+  },
+  'a map': { create: () => new Map(), add: (box) => box.set(box.size, 0), read: (box) => box.size },
+  'a private field': {
+    create: () => new PrivateCounter(),
+    add: (box) => box.add(),
+    read: (box) => box.toJSON(),
+  },
 };
 
 const onlyIncrements: View<never>['transitionInvariant'] = (before, after) =>
@@ -216,6 +257,82 @@ describe.each(Object.entries(tools))('the %s', (_, findViolation) => {
     await expect(findViolation({ machine: echo, view })).rejects.toThrow(`view.invariant ${text}`);
   });
 
+  describe.each(Object.entries(boxes))('with %s in the summary', (name, { create, add, read }) => {
+    const machine = createMachine({
+      context: () => ({ box: create() }),
+      on: { echo: { actions: [({ context }: any) => add(context.box), answer] } },
+    });
+    const node = ({ context }: any) => ({ values: [context.box], waits: false });
+    const count = ({ values }: NodeView) => read(values![0]);
+
+    it('checks the invariant after an update in place', async () => {
+      const invariant: View<never>['invariant'] = (nodes) =>
+        nodes.every((summary) => count(summary) > 0) ? 'both counted' : undefined;
+      expect(await findViolation({ machine, view: { node, invariant } })).toContain('both counted');
+    });
+
+    if (name === 'a private field') return; // Such an object can't be restored.
+    it('passes the earlier contents to the transition invariant', async () => {
+      const transitionInvariant = (before: NodeView, after: NodeView) =>
+        count(after) === count(before) + 1 ? 'added 1' : undefined;
+      const view = { node, transitionInvariant };
+      expect(await findViolation({ machine, view })).toContain('added 1');
+    });
+  });
+
+  it('passes a constant of the module itself to the invariant', async () => {
+    const COMMIT = { decision: 'commit' };
+    const machine = createMachine({
+      on: { echo: { actions: [assign({ decided: () => [COMMIT] }), answer] } },
+    });
+    const view: View<any> = {
+      node: ({ context }) => ({ values: context.decided ?? [], waits: false }),
+      invariant: (nodes) =>
+        nodes.every(({ values }) => values!.includes(COMMIT)) ? 'both committed' : undefined,
+    };
+    expect(await findViolation({ machine, view })).toContain('both committed');
+  });
+
+  describe.each(['no faults', 'a disk', 'a restart'])('before the topology, with %s', (name) => {
+    const tell = emit(({ context }: any) => ({
+      type: 'send',
+      dest: context.nodeIds,
+      body: { type: 'ping' },
+    }));
+    const setPeers = assign({
+      peers: ({ context, event }: any) => event.body.topology[context.nodeId],
+    });
+    const machine = createMachine({
+      entry: tell,
+      on: {
+        topology: { actions: [setPeers, reply()] },
+        // The node stores nothing, so it must not acknowledge a value.
+        broadcast: { actions: reply(() => new RpcError(11, 'busy')) },
+        read: { actions: reply(() => ({ messages: [] })) },
+        ping: {},
+      },
+    });
+    const subject = { machine, workload: 'broadcast', ...environments[name] } as const;
+    const hasPeer = ({ values }: NodeView) => (values!.length > 0 ? undefined : 'no peer');
+
+    it.each<[string, View<any>['node']]>([
+      ['view.node', ({ context }) => ({ values: [...context.peers], waits: false })],
+      ['the invariants', ({ context }) => ({ values: context.peers, waits: false })],
+    ])('ignores an error in %s', async (_name, node) => {
+      const view: View<any> = {
+        node,
+        invariant: (nodes) => nodes.map(hasPeer).find(Boolean),
+        transitionInvariant: hasPeer,
+      };
+      expect(await findViolation({ ...subject, view })).toBe('');
+    });
+
+    it('reports an error that remains after the setup', async () => {
+      const view: View<any> = { node: ({ context }) => context.no.such, invariant: () => {} };
+      await expect(findViolation({ ...subject, view })).rejects.toThrow('view.node threw');
+    });
+  });
+
   it('does not treat an equal Set, Map, Date, or NaN as a change', async () => {
     const values = () => [new Set([{}]), new Map([[1, [2]]]), new Date(0), NaN] as never;
     const view = {
@@ -224,6 +341,71 @@ describe.each(Object.entries(tools))('the %s', (_, findViolation) => {
     };
     expect(await findViolation({ machine: echo, view })).toBe('');
   });
+});
+
+it.each(['simulator', 'stepper'] as const)(
+  'the %s keeps the identity of an entry that moves within the summary',
+  async (tool) => {
+    const prepend = assign({
+      entries: ({ context: { entries = [] } }: any) => [{ index: entries.length }, ...entries],
+    });
+    const machine = createMachine({
+      on: { echo: { actions: [prepend, sendToPeer('ping'), answer] }, ping: { actions: prepend } },
+    });
+    const view: View<any> = {
+      node: ({ context }) => ({ values: context.entries ?? [], waits: false }),
+      transitionInvariant: (before, after) =>
+        before.values!.every((entry) => after.values!.includes(entry)) ? undefined : 'forgot',
+    };
+    expect(await tools[tool]({ machine, view })).toBe('');
+  },
+);
+
+it.each(['ordered', 'unordered', 'stubborn'] as const)(
+  'verify checks a disk sync that leaves the node unchanged, on %s links',
+  async (links) => {
+    const machine = createMachine({
+      initial: 'writing',
+      states: {
+        writing: {
+          entry: emit({ type: 'disk.snapshot', snapshot: 1 }),
+          on: { 'disk.synced': 'idle' },
+        },
+        idle: {
+          always: { guard: ({ context }: any) => context.nodeId === 'n0', target: 'waiting' },
+          on: { ping: 'writing' },
+        },
+        waiting: { after: { 100: { target: 'owner', actions: sendToPeer('ping') } } },
+        owner: {},
+      },
+      on: { echo: { actions: answer } },
+    });
+    const view: View<any> = {
+      node: ({ value }) => ({ role: String(value), waits: false }),
+      invariant: ([n0, n1]) =>
+        n0?.role === 'owner' && n1?.role === 'writing' ? 'wrote without the lock' : undefined,
+    };
+    const node = defineNode({ machine, stores: true } as never);
+    const bounds = { nodeCount: 2, operations: 0, links };
+    const { problem } = await verify({ node, view, workload: 'echo', ...bounds });
+    expect(problem).toBe('wrote without the lock');
+  },
+);
+
+it('verify ignores a clock that a view reads only for display', async () => {
+  const node = createMachine({
+    initial: 'on',
+    states: { on: { after: { 100: { target: 'on', reenter: true } } } },
+    on: { echo: { actions: answer } },
+  });
+  const bounds = { node, workload: 'echo', nodeCount: 1, operations: 1, timers: 2 };
+  const view = { node: () => ({ note: `as of ${Date.now()}` }) };
+  expect(await verify({ ...bounds, view })).toEqual(await verify(bounds));
+});
+
+it('simulate() rejects a view, which it would not check', async () => {
+  const test = { node: createMachine({}), workload: 'echo', view: { node: () => ({}) } };
+  await expect(simulate(test)).rejects.toThrow('simulate() has no view option');
 });
 
 it('the simulator sees a lease expire on a node that takes no step', async () => {
