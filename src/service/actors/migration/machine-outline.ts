@@ -43,6 +43,7 @@ export interface StateOutline {
 
 export const INLINE_ACTIONS = Symbol('inlineActions');
 export const IS_MINIFIED = Symbol('isMinified');
+export const UNNUMBERED_CODE = Symbol('unnumberedCode');
 
 /** The stored description of an `invoke`, `after`, `always`, or `onDone` element of a state. */
 export interface StateElement {
@@ -66,6 +67,11 @@ export interface StateElement {
   [INLINE_ACTIONS]?: string[];
   /** Whether the element's functions appear to be minified. It isn't stored either. */
   [IS_MINIFIED]?: boolean;
+  /**
+   * If the element has inline functions, its code without the numbers that a bundler appends to
+   * duplicate names. It isn't stored either.
+   */
+  [UNNUMBERED_CODE]?: string;
 }
 
 const outlinesByMachine = new WeakMap<AnyStateMachine, MachineOutline>();
@@ -172,8 +178,15 @@ function readElement(
     ...(code !== '' && { code: hash('sha256', code, 'base64url').slice(0, 8) }),
     ...(inlineActions.length > 0 && { [INLINE_ACTIONS]: inlineActions }),
     ...(looksMinified([code, ...inlineActions].join(' ')) && { [IS_MINIFIED]: true }),
+    ...(FUNCTION_SYNTAX.test(code) && { [UNNUMBERED_CODE]: removeNameNumbers(code) }),
   };
 }
+
+const FUNCTION_SYNTAX = /=>|\)\s*\{/;
+
+/** Turns `save$1` into `save`, and `{ save: save$1 }` back into `{ save }`. */
+const removeNameNumbers = (code: string) =>
+  code.replaceAll(/\$\d+\b/g, '').replaceAll(/\b(\w+): \1\b/g, '$1');
 
 /** Minified code omits optional spaces, and has names of at most three characters. */
 const looksMinified = (code: string) =>

@@ -1,41 +1,17 @@
-import { INLINE_ACTIONS, IS_MINIFIED, type StateElement } from './machine-outline.ts';
-
-/** Compares an old element with a new element by one criterion. */
-type MatchPredicate = (old: StateElement, next: StateElement) => boolean;
-
-const hasSameName: MatchPredicate = (old, next) => old.name !== undefined && old.name === next.name;
-const hasSameBehavior: MatchPredicate = ({ does }, next) =>
-  does.join('\n') === next.does.join('\n');
-const hasEqualCode: MatchPredicate = ({ code }, next) => code === next.code;
-const hasSameDefinedCode: MatchPredicate = ({ code }, next) =>
-  code !== undefined && code === next.code;
-
-/** Matches the generic labels that an outline uses for unnamed actions. */
-const UNNAMED_ACTION = /^\w*\/ (action|assign|raise|enqueueActions|sendTo|emit|log)?\s*$/;
-
-/** Returns whether an element has a target or a named action that can identify it. */
-const isDistinctive = ({ does }: StateElement) => does.some((label) => !UNNAMED_ACTION.test(label));
-
-/** Returns whether two elements differ at most in their guards, parameters, and inline functions. */
-const hasSameStructure: MatchPredicate = (old, next) =>
-  old.name === next.name && hasSameStableParts(old, next);
-
-/** Compares the sources, targets, and named actions of two elements. */
-const hasSameStableParts: MatchPredicate = (old, next) => {
-  const inlineActions = next[INLINE_ACTIONS] ?? [];
-  const stableLabels = next.does.filter((label) => !inlineActions.includes(label));
-  const otherLabels = old.does.filter((label) => !stableLabels.includes(label));
-  return (
-    getSourceKind(old) === getSourceKind(next) &&
-    stableLabels.every((label) => old.does.includes(label)) &&
-    otherLabels.every((label) => inlineActions.length > 0 && ACTION_LABEL.test(label))
-  );
-};
-
-const ACTION_LABEL = /^\w*\/ /;
-
-const getSourceKind = ({ src = '', machine }: StateElement) =>
-  src || (machine ? '(machine)' : '(function)');
+import {
+  getSourceKind,
+  hasEqualCode,
+  hasSameBehavior,
+  hasSameDefinedCode,
+  hasSameName,
+  hasSameStableParts,
+  hasSameStructure,
+  isDistinctive,
+  type MatchPredicate,
+  UNNAMED_ACTION,
+} from './compare-elements.ts';
+import { IS_MINIFIED, type StateElement } from './machine-outline.ts';
+import { pairRenumbered, removeRenumberedGuesses } from './numbered-names.ts';
 
 /** Matches the function name in an action's label if a minifier can have generated it. */
 const SHORT_NAME = /(?<=\/ )[\w$]{1,3}$/;
@@ -110,7 +86,7 @@ export function matchInvocations(
   oldElements: readonly StateElement[],
   newElements: readonly StateElement[],
 ): Map<StateElement, StateElement> {
-  const pairs = new Map<StateElement, StateElement>();
+  const pairs = pairRenumbered(oldElements, newElements);
   const all = new MatchGroup(oldElements, newElements, pairs);
   all.pairUnique(isMinifiedWithSameName);
   for (const kind of new Set(oldElements.map(getSourceKind))) {
@@ -152,6 +128,7 @@ export function matchInvocations(
     pairs,
     (old, next) => hasSameName(old, next) || hasSamePosition(old, next),
   );
+  removeRenumberedGuesses(oldElements, newElements, pairs, hasSameName);
   return pairs;
 }
 
@@ -165,7 +142,7 @@ export function matchTimers(
   oldElements: readonly StateElement[],
   newElements: readonly StateElement[],
 ): Map<StateElement, StateElement> {
-  const pairs = new Map<StateElement, StateElement>();
+  const pairs = pairRenumbered(oldElements, newElements);
   const all = new MatchGroup(oldElements, newElements, pairs);
   // If a delay was added, removed, or changed, one timer may have taken another's delay.
   const hasSameDelays = isSameList(oldElements, newElements);
@@ -198,6 +175,8 @@ export function matchTimers(
     const isUnchanged = hasSameBehavior(old, next) && hasEqualCode(old, next);
     return hasSameName(old, next) && (isUnchanged || (hasSameDelays && !hasMovedCode(old, next)));
   });
+  // Unlike an ID, a delay can pass from one timer to another.
+  removeRenumberedGuesses(oldElements, newElements, pairs, () => false);
   return pairs;
 }
 
