@@ -106,7 +106,8 @@ describe('the installed package', () => {
     const test = shortenRun('maelstate test -w echo --bin mine');
     expect(await folder.run(test)).toMatch(expected.test as RegExp);
     const bundledSize = readFileSync(echoBin, 'utf8').length;
-    expect(folder.read('mine').length / bundledSize).toBeCloseTo(1, 2);
+    // The installed package can have newer dependencies than the lockfile.
+    expect(folder.read('mine').length / bundledSize).toBeCloseTo(1, 1);
   });
 
   it('contains the documentation, examples, and engine sources, but no other sources', () => {
