@@ -20,7 +20,12 @@ import {
   hasNodeMicrotasks,
   drainNodeMicrotasks,
 } from '../cluster/sandbox/async-sandbox.ts';
-import { resolveTestWorkload, type TestOptions } from './test-options.ts';
+import {
+  getNodeForProcess,
+  getWorkerCount,
+  resolveTestWorkload,
+  type TestOptions,
+} from './test-options.ts';
 import { type TestOutcome, type TestProgress, TestRun } from './test-run.ts';
 import { createUnknownFinding } from '../checkers/finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
@@ -116,9 +121,15 @@ async function run(
   const { disk: mode } = options;
   const disks = mode && new SimulatedDiskRegistry({ mode, clock, random: random.disks, onLog });
   const wallClocks = new ClockSkewTracker();
+  const nodesWithWorkers = new Set(
+    Array.from({ length: getWorkerCount(options) }, (_, process) =>
+      getNodeForProcess(process, options),
+    ),
+  );
   const host = new MachineHost({
     program,
     setupType: getSetupType(resolveTestWorkload(options)),
+    lacksWorker: (node) => !nodesWithWorkers.has(node),
     areModulesIsolated,
     clock,
     random: random.nodes,

@@ -16,6 +16,8 @@ interface MachineHostOptions {
   program: NodeProgram;
   /** The type of the workload's setup request, if it has one. */
   setupType?: string | undefined;
+  /** Returns whether a node has no worker, and therefore gets no setup request on its first start. */
+  lacksWorker?: (node: EndpointId) => boolean;
   /**
    * Whether each node loads its own instance of the module, so that nodes don't share module-level
    * variables.
@@ -78,10 +80,12 @@ export class MachineHost implements Host {
     const disk = disks?.getDisk(id);
     const realIoDetector = new RealIoDetector(id, callbacks.onFailure);
     const outbox = this.#invariantMonitor && new Outbox(callbacks.onMessage);
+    const isFirstStart = !this.#callbacks.has(id);
+    const skipsSetup = isFirstStart && this.#options.lacksWorker?.(id);
     const node: SimulatedNode = new SimulatedNode({
       id,
       program,
-      setupType: this.#options.setupType,
+      setupType: skipsSetup ? undefined : this.#options.setupType,
       isApart: areModulesIsolated,
       clock,
       disk,

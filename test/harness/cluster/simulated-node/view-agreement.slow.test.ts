@@ -19,6 +19,7 @@ import {
   sendTo,
   setup,
 } from 'xstate';
+import simpleGossip from '../../../../machines/simple-gossip/simple-gossip.ts';
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
 import { runSimulation } from '../../../../src/harness/runner/simulate.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
@@ -406,6 +407,25 @@ it('verify ignores a clock that a view reads only for display', async () => {
 it('simulate() rejects a view, which it would not check', async () => {
   const test = { node: createMachine({}), workload: 'echo', view: { node: () => ({}) } };
   await expect(simulate(test)).rejects.toThrow('simulate() has no view option');
+});
+
+it("the simulator reports an invariant's error if a node has no worker to set it up", async () => {
+  const view: View<any> = {
+    node: ({ context }) => ({ values: context.messages }),
+    invariant: (nodes) => {
+      if (nodes.some(({ values = [] }) => values.length > 1)) throw new Error('too many values');
+      return undefined;
+    },
+  };
+  const program = { ...defineNode({ machine: simpleGossip } as never).create({}), view };
+  const options = completeOptions({
+    workload: 'broadcast',
+    nodeCount: 3,
+    concurrency: 2,
+    timeLimit: 3,
+    seed: 1,
+  });
+  await expect(runSimulation({ program, options })).rejects.toThrow('too many values');
 });
 
 it('the simulator sees a lease expire on a node that takes no step', async () => {
