@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals';
+import { describe, expect, it, jest } from '@jest/globals';
 import {
   defineNode,
   defineProtocol,
@@ -404,9 +404,12 @@ it('verify ignores a clock that a view reads only for display', async () => {
   expect(await verify({ ...bounds, view })).toEqual(await verify(bounds));
 });
 
-it('simulate() rejects a view, which it would not check', async () => {
+it('simulate() warns about a view, which it does not check', async () => {
   const test = { node: createMachine({}), workload: 'echo', view: { node: () => ({}) } };
-  await expect(simulate(test)).rejects.toThrow('simulate() has no view option');
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  await simulate({ ...test, timeLimit: 1 });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('simulate() has no view option'));
+  warn.mockRestore();
 });
 
 it("the simulator reports an invariant's error if a node has no worker to set it up", async () => {
