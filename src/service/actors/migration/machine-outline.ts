@@ -186,7 +186,7 @@ const FUNCTION_SYNTAX = /=>|\)\s*\{/;
 
 /** Turns `save$1` into `save`, and `{ save: save$1 }` back into `{ save }`. */
 const removeNameNumbers = (code: string) =>
-  code.replaceAll(/\$\d+\b/g, '').replaceAll(/\b(\w+): \1\b/g, '$1');
+  code.replaceAll(/(?<=[\w$])\$\d+\b/g, '').replaceAll(/\b(\w+): \1\b/g, '$1');
 
 /** Minified code omits optional spaces, and has names of at most three characters. */
 const looksMinified = (code: string) =>

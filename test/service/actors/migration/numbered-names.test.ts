@@ -160,3 +160,15 @@ test.each(KINDS)('%s continue after an edit that keeps their order and names', (
   const next = { jobs: [3, 0, 1], delays: [1, 2, 3], numbers };
   expect(deploy(kind, 'calls', old, next)).toEqual([0, 1]);
 });
+
+test('an amount in dollars is not taken for a number that a bundler added', () => {
+  const five = fromPromise(async () => '$5 coupon');
+  const ten = fromPromise(async () => '$10 coupon');
+  const twenty = fromPromise(async () => '$20 coupon');
+  const outline = (...sources: (typeof five)[]) =>
+    getMachineOutline(createMachine({ id: 'm', invoke: sources.map((src) => ({ src })) }));
+  const [before, after] = [outline(five, ten), outline(five, ten, twenty)].map(
+    ({ root }) => root.invoke,
+  );
+  expect([...matchInvocations(before!, after!).values()]).toEqual(after!.slice(0, 2));
+});
