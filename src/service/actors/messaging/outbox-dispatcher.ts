@@ -185,7 +185,7 @@ export class OutboxDispatcher {
   /**
    * Delivers the first events of a queue in order, and commits their acknowledgments together. On
    * PostgreSQL, each commit rewrites the sender's whole outbox. If the owner changes before the
-   * commit, the receiver deduplicates the repeated events.
+   * commit, the whole batch is repeated, and the receiver doesn't apply it again.
    */
   async #runBatch(id: string, queue: Queue): Promise<void> {
     const batchSize = Math.min(Math.ceil(queue.deliveries.size * BATCH_FRACTION), MAX_BATCH_SIZE);
