@@ -162,13 +162,13 @@ test.each(KINDS)('%s continue after an edit that keeps their order and names', (
 });
 
 test('an amount in dollars is not taken for a number that a bundler added', () => {
-  const five = fromPromise(async () => '$5 coupon');
-  const ten = fromPromise(async () => '$10 coupon');
-  const twenty = fromPromise(async () => '$20 coupon');
-  const outline = (...sources: (typeof five)[]) =>
-    getMachineOutline(createMachine({ id: 'm', invoke: sources.map((src) => ({ src })) }));
-  const [before, after] = [outline(five, ten), outline(five, ten, twenty)].map(
-    ({ root }) => root.invoke,
-  );
-  expect([...matchInvocations(before!, after!).values()]).toEqual(after!.slice(0, 2));
+  const readCoupons = (...amounts: number[]) => {
+    const invoke = amounts.map((amount) => ({
+      // oxlint-disable-next-line no-eval -- the test needs functions with this exact source code
+      src: fromPromise(globalThis.eval(`() => grant('$${amount} coupon')`)),
+    }));
+    return getMachineOutline(createMachine({ invoke })).root.invoke ?? [];
+  };
+  const [before, after] = [readCoupons(5, 10), readCoupons(5, 10, 20)];
+  expect([...matchInvocations(before, after).values()]).toEqual(after.slice(0, 2));
 });
