@@ -98,8 +98,8 @@ describeOnPostgres('the procedures for PostgreSQL', () => {
     const cwd = mkdtempSync(join(tmpdir(), 'dump-'));
     deployment.cleanups.push(() => rmSync(cwd, { recursive: true }));
     const env = {
-      DIRECT_URL: deployment.primary.getUrl(),
       PATH: [dirname(getProgram('pg_dump')), process.env['PATH']].join(delimiter),
+      MAELSTATE_POSTGRES: deployment.primary.getUrl(),
     };
     const pay = async () => {
       await workload.send('wallet', { type: 'work', job: 'pay' });
