@@ -364,7 +364,7 @@ export class Stepper extends BaseStepper<StepperMessage> {
         this.subject.createNode(id, index + 1, {
           soon: (callback) =>
             this.#turns.defer(() => {
-              this.#checkInvariants(); // A callback, such as a disk sync, is a step of its own.
+              this.#checkInvariants(); // A callback, such as a disk sync, is a separate step.
               callback();
             }),
           send: (message) => this.#send(message),

@@ -155,7 +155,7 @@ class Outbox {
     this.#messages.push(message);
   }
 
-  /** Sends the messages in order, including those that the node adds in response to replies. */
+  /** Sends the messages in order, including messages that the node adds in response to replies. */
   flush(): void {
     if (this.#isFlushing) return;
     this.#isFlushing = true;

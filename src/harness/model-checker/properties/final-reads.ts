@@ -49,7 +49,7 @@ export class FinalReadChecker {
   }
 
   /**
-   * `Recovery` fires each timer in turn, including one that is always restarted before it is due.
+   * `Recovery` fires each timer in turn, including a timer that is always restarted before it is due.
    * This check finds nodes that depend on such a timer. Its evidence is a cycle, so it doesn't
    * apply to nodes that read the clock.
    */

@@ -175,7 +175,7 @@ export class ModelStepper extends BaseStepper<number> {
     yield;
   }
 
-  /** Returns the remaining time of a node's timers. Those that `transition` kept are unchanged. */
+  /** Returns the remaining time of a node's timers. A timer that `transition` retained is unchanged. */
   #getRemainingTimes(node: number, transition?: NodeTransition): number[] {
     return this.#getNodeState(node).timerDelays.map((delayMs, index) => {
       const origin = transition?.timerOrigins[index] ?? -1;
