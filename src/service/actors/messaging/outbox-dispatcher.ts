@@ -1,6 +1,5 @@
-import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
+import { isRpcError } from '../../../node/api/rpc-error.ts';
 import { EXACT_NUMBER_PREFIX } from '../../../node/wire/exact-json.ts';
-import type { Body } from '../../../node/wire/message.ts';
 import type { Log } from '../../../node/api/log.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import {
@@ -9,7 +8,8 @@ import {
   getPendingRejection,
   type OutboxUpdate,
 } from '../store/deliveries.ts';
-import { RequestTooLargeError } from './service-registry.ts';
+import { type Blocker, Blockers } from './blockers.ts';
+import { DeliverySender, type SenderEnvironment } from './delivery-sender.ts';
 import { getSlot, SLOT_COUNT } from './slot.ts';
 import type { DeliveryResponse } from '../host/receive.ts';
 
@@ -32,26 +32,6 @@ const MAX_BATCH_MS = 5000;
 /** A warning is logged once a delivery has been retried for this long. */
 const WARN_AFTER_MS = 10_000;
 
-/** Errors that usually affect every delivery to a service. Other errors affect only one delivery. */
-const SERVICE_ERRORS = [
-  'temporarily-unavailable',
-  'timeout',
-  'node-not-found',
-  'not-supported',
-  'malformed-request',
-] as const;
-
-/**
- * A failure that blocks a group of deliveries (see `getBlockerKeys`). One delivery keeps retrying,
- * and the others wait for `cleared`. The one that retries never waits, so blockers cannot deadlock.
- */
-interface Blocker {
-  blockerKey: string;
-  problem: string;
-  cleared: Promise<void>;
-  end(): void;
-}
-
 /** The pending deliveries from one sender to one receiver. */
 interface Queue {
   /** By key, in the order in which they were sent. */
@@ -60,28 +40,8 @@ interface Queue {
   problem?: string | undefined;
 }
 
-/** A failed attempt that will be retried. */
-interface Failure {
-  problem: string;
-  /**
-   * The key of the blocker that other queues should wait for, or `undefined` if they can proceed.
-   */
-  blockerKey?: string;
-}
-
-/** What the earlier attempts of one delivery have shown. */
-interface RetryState {
-  hasFailed: boolean;
-  /** Whether the service responded to a probe after the previous attempt failed. */
-  wasReachable: boolean;
-}
-
 /** The services that an `OutboxDispatcher` gets from the owner node. */
-interface DispatcherEnvironment {
-  /** Sends a request to the service that runs the receiver. */
-  ask(machine: string, body: Body): Promise<object>;
-  /** The name of the senders' machine. */
-  machine: string;
+interface DispatcherEnvironment extends SenderEnvironment {
   /**
    * Commits the outcome of a delivery: acknowledged or rejected. Returns `false` if the sender
    * can't process the rejection yet. Rejects if the commit fails.
@@ -102,7 +62,7 @@ export class OutboxDispatcher {
   readonly #queues = new Map<string, Queue>();
   /** The queue of each pending delivery, by delivery key. */
   readonly #queueByKey = new Map<string, Queue>();
-  readonly #blockers = new Map<string, Blocker>();
+  readonly #blockers = new Blockers();
   /** The requests in progress and the queued ones, by the receiver's slot. */
   readonly #requests = Array.from({ length: SLOT_COUNT }, () => ({
     count: 0,
@@ -152,13 +112,13 @@ export class OutboxDispatcher {
 
   /** Returns the error that is blocking a pending delivery, if any. */
   getBlockingError(delivery: Delivery): string | undefined {
-    return (this.#findBlocker(delivery) ?? this.#queueByKey.get(delivery.key))?.problem;
+    return (this.#blockers.find(delivery) ?? this.#queueByKey.get(delivery.key))?.problem;
   }
 
   /** Stops retrying. The next owner resumes from the persisted outbox. */
   stop(): void {
     this.#hasStopped = true;
-    for (const { end } of this.#blockers.values()) end();
+    this.#blockers.endAll();
   }
 
   #remove(key: string): void {
@@ -168,13 +128,6 @@ export class OutboxDispatcher {
 
   #isPending({ key }: Delivery): boolean {
     return !this.#hasStopped && this.#queueByKey.has(key);
-  }
-
-  #findBlocker(delivery: Delivery): Blocker | undefined {
-    if (this.#blockers.size === 0) return undefined;
-    const { service, definition, actor } = getBlockerKeys(delivery);
-    const blockers = this.#blockers;
-    return blockers.get(service) ?? blockers.get(definition) ?? blockers.get(actor);
   }
 
   async #run(id: string, queue: Queue, pair: string): Promise<void> {
@@ -239,21 +192,21 @@ export class OutboxDispatcher {
   ): Promise<DeliveryResponse | undefined> {
     const { to } = delivery;
     if (!Object.values(to).every(isValidAddressPart)) return { refused: INVALID_ADDRESS };
-    const retryState = { hasFailed: false, wasReachable: false };
+    const sender = new DeliverySender(this.#environment, id, delivery);
     /** The blocker that this delivery created. Other deliveries wait while this one retries. */
     let ownBlocker: Blocker | undefined;
     try {
       for (let pauseMs = RETRY_MS, waitedMs = 0; this.#isPending(delivery);) {
-        const blocker = !ownBlocker && this.#findBlocker(delivery);
+        const blocker = !ownBlocker && this.#blockers.find(delivery);
         if (blocker) {
           await blocker.cleared;
           continue;
         }
         const result = await this.#withinLimit(to.id, async () => {
           // Either condition may have changed during the wait.
-          const isBlocked = !ownBlocker && this.#findBlocker(delivery);
+          const isBlocked = !ownBlocker && this.#blockers.find(delivery);
           if (isBlocked || !this.#isPending(delivery)) return undefined;
-          return this.#attempt(id, delivery, retryState);
+          return sender.attempt();
         });
         if (!result) continue;
         if ('response' in result) return result.response;
@@ -265,7 +218,7 @@ export class OutboxDispatcher {
         }
         if (!ownBlocker && blockerKey !== undefined) {
           if (this.#blockers.has(blockerKey)) continue;
-          ownBlocker = this.#block(blockerKey, problem);
+          ownBlocker = this.#blockers.add(blockerKey, problem);
         }
         if (ownBlocker) ownBlocker.problem = problem;
         await sleep(pauseMs);
@@ -288,21 +241,6 @@ export class OutboxDispatcher {
     }
   }
 
-  #block(blockerKey: string, problem: string): Blocker {
-    let onCleared = () => {};
-    const blocker: Blocker = {
-      blockerKey,
-      problem,
-      cleared: new Promise((resolve) => (onCleared = resolve)),
-      end: () => {
-        if (this.#blockers.get(blockerKey) === blocker) this.#blockers.delete(blockerKey);
-        onCleared();
-      },
-    };
-    this.#blockers.set(blockerKey, blocker);
-    return blocker;
-  }
-
   /** Runs `task` as soon as fewer than `MAX_CONCURRENT_REQUESTS` tasks are running. */
   async #withinLimit<T>(receiver: string, task: () => Promise<T>): Promise<T> {
     const requests = this.#requests[getSlot(receiver)] as {
@@ -320,71 +258,6 @@ export class OutboxDispatcher {
       else requests.count--;
     }
   }
-
-  /** Sends a delivery once and classifies the outcome. A permanent failure becomes a rejection. */
-  async #attempt(
-    id: string,
-    delivery: Delivery,
-    retryState: RetryState,
-  ): Promise<{ response: DeliveryResponse } | Failure> {
-    const { service, definition, actor } = getBlockerKeys(delivery);
-    const { hasFailed, wasReachable } = retryState;
-    retryState.wasReachable = false;
-    try {
-      const response = await this.#send(id, delivery);
-      return response.waits === undefined
-        ? { response }
-        : { problem: response.waits, blockerKey: response.isDefinitionLater ? definition : actor };
-    } catch (error) {
-      const problem = getErrorMessage(error);
-      if (error instanceof RequestTooLargeError) return { response: { refused: problem } };
-      if (!SERVICE_ERRORS.some((name) => isRpcError(error, name))) return { problem };
-      retryState.hasFailed = true;
-      // If a delivery keeps failing while the service responds to probes, the delivery is at fault.
-      retryState.wasReachable = hasFailed && (await this.#probe(delivery));
-      if (!retryState.wasReachable) return { problem, blockerKey: service };
-      // Require a successful probe before and after the attempt, in case the service just recovered.
-      const isPermanent = wasReachable && isRpcError(error, 'malformed-request');
-      return isPermanent ? { response: { refused: problem } } : { problem };
-    }
-  }
-
-  /** @throws RpcError when the request fails, or the response does not acknowledge this delivery */
-  async #send(id: string, delivery: Delivery): Promise<DeliveryResponse> {
-    const { to, from, event: packed, key, stream, number, hops, definition } = delivery;
-    const sender = { machine: this.#environment.machine, id, sessionId: from };
-    const request = { type: 'receive', ...to, from: sender, packed, key, stream, number, hops };
-    const response: DeliveryResponse & { delivery?: unknown } = await this.#environment.ask(
-      to.machine,
-      definition ? { ...request, definition: { ...definition } } : request,
-    );
-    if (response.delivery === key) return response;
-    // A proxy can also send a response without the key, so it counts only from a release that never echoes the key.
-    // Those releases also predate the `status` filter: they ignore an invalid status, and later releases reject it.
-    if (response.delivery === undefined && (await this.#probe(delivery, { status: 'probe' }))) {
-      return response;
-    }
-    const text = `The response from the service for machine "${to.machine}" does not acknowledge this delivery. Check its address in the "remotes" option.`;
-    throw new RpcError('not-supported', text);
-  }
-
-  /**
-   * Checks with a small read-only request that the service is up and runs the receiving machine. The
-   * request needs the same authorization as a delivery.
-   */
-  async #probe({ to: { machine }, key }: Delivery, filter?: { status: string }): Promise<boolean> {
-    try {
-      const reply = await this.#environment.ask(machine, {
-        type: 'undelivered',
-        machine,
-        delivery: key,
-        ...filter,
-      });
-      return 'events' in reply && Array.isArray(reply.events);
-    } catch {
-      return false;
-    }
-  }
 }
 
 const INVALID_ADDRESS = `The receiver's address must not start with ${EXACT_NUMBER_PREFIX}, a prefix reserved for encoding numbers.`;
@@ -395,10 +268,3 @@ const isValidAddressPart = (part: unknown) =>
 
 /** Waits without keeping the process alive. */
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms).unref());
-
-/** Returns the groups that a delivery belongs to. The shards of a service fail and are deployed separately. */
-const getBlockerKeys = ({ to: { machine, id }, definition }: Delivery) => ({
-  service: JSON.stringify([machine, getSlot(id)]),
-  definition: JSON.stringify([machine, getSlot(id), definition?.deployedAt]),
-  actor: JSON.stringify([machine, id]),
-});
