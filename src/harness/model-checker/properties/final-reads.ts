@@ -18,9 +18,8 @@ export class FinalReadChecker {
   readonly #nodeIds: readonly EndpointId[];
   readonly #timeoutMs: number;
   readonly #states = new TupleInterner();
-  /** The outcome of recovery from each state. */
-  readonly #outcomes = new Map<unknown, Violation | undefined>();
-  readonly #timedOutcomes = new Map<unknown, TimedViolation | undefined>();
+  /** The outcome of recovery from each `Recovery.state`. Timed and untimed states never have equal keys. */
+  readonly #outcomes = new Map<unknown, RecoveryOutcome | undefined>();
 
   /** @param timeoutMs How long a client waits for a reply. */
   constructor(model: Model, nodeIds: readonly EndpointId[], timeoutMs: number) {
@@ -41,15 +40,11 @@ export class FinalReadChecker {
 
   /** Checks final reads that are sent after a run without faults. See `runToCompletion`. */
   checkAfterRecovery(cluster: Int32Array): Violation | undefined {
-    const recovery = new Recovery(this, new ModelStepper(this.#model, cluster, this.#nodeIds));
-    return (
-      drainGenerator(runToCompletion(recovery, this.#outcomes)) ??
-      this.#checkAfterTimedRecovery(cluster)
-    );
+    return this.#recover(cluster, false)?.violation ?? this.#checkAfterTimedRecovery(cluster);
   }
 
   /**
-   * `Recovery` fires each timer in turn, including a timer that is always restarted before it is due.
+   * An untimed recovery also fires a timer that is always restarted before it is due.
    * This check finds nodes that depend on such a timer. Its evidence is a cycle, so it doesn't
    * apply to nodes that read the clock.
    */
@@ -58,13 +53,16 @@ export class FinalReadChecker {
     if (delays.size < 2) return undefined;
     this.ignoresDueTimes ||= countsTime;
     if (this.ignoresDueTimes) return undefined;
-    const stepper = new ModelStepper(this.#model, cluster, this.#nodeIds);
-    stepper.recover();
-    const recovery = new TimedRecovery(this, stepper);
-    const outcome = drainGenerator(runToCompletion(recovery, this.#timedOutcomes));
+    const outcome = this.#recover(cluster, true);
     if (outcome?.isRepeating) return { ...outcome.violation, needsDueTimes: true };
     this.ignoresDueTimes = outcome !== undefined;
     return undefined;
+  }
+
+  #recover(cluster: Int32Array, isTimed: boolean): RecoveryOutcome | undefined {
+    const stepper = new ModelStepper(this.#model, cluster, this.#nodeIds);
+    if (isTimed) stepper.recover();
+    return drainGenerator(runToCompletion(new Recovery(this, stepper, isTimed), this.#outcomes));
   }
 
   /** Returns an ID that is equal for equivalent cluster states. */
@@ -77,57 +75,37 @@ export class FinalReadChecker {
   }
 }
 
-// This is a class because V8 is slow to create an object literal with a getter or a generator, and
-// the search needs one of these objects for every state.
-class Recovery implements CompletableCluster<Violation> {
-  readonly #checker: FinalReadChecker;
-  readonly #stepper: ModelStepper;
-
-  constructor(checker: FinalReadChecker, stepper: ModelStepper) {
-    this.#checker = checker;
-    this.#stepper = stepper;
-  }
-
-  get state(): number {
-    return this.#checker.intern(this.#stepper.cluster);
-  }
-
-  runRound(): boolean {
-    return this.#stepper.runRound();
-  }
-
-  *ask(): Turns<Violation | undefined> {
-    yield;
-    return getFailure(this.#stepper) ?? this.#checker.checkNow(this.#stepper.cluster);
-  }
-}
-
-interface TimedViolation {
+/** A violation in the final reads after a recovery. */
+interface RecoveryOutcome {
   violation: Violation;
   /** Whether the cluster is in a cycle, so that running longer can't help. */
   isRepeating: boolean;
 }
 
-/** Like `Recovery`, but timers fire only when they are due. */
-class TimedRecovery implements CompletableCluster<TimedViolation> {
+// This is a class because V8 is slow to create an object literal with a getter or a generator, and
+// the search needs one of these objects for every state.
+class Recovery implements CompletableCluster<RecoveryOutcome> {
   readonly #checker: FinalReadChecker;
   readonly #stepper: ModelStepper;
+  readonly #isTimed: boolean;
 
-  constructor(checker: FinalReadChecker, stepper: ModelStepper) {
+  /** @param isTimed Whether timers fire only when they are due, instead of each in turn. */
+  constructor(checker: FinalReadChecker, stepper: ModelStepper, isTimed: boolean) {
     this.#checker = checker;
     this.#stepper = stepper;
+    this.#isTimed = isTimed;
   }
 
-  get state(): string {
-    const { cluster, remainingTimes } = this.#stepper;
-    return `${this.#checker.intern(cluster)} ${remainingTimes.join()}`;
+  get state(): number | string {
+    const id = this.#checker.intern(this.#stepper.cluster);
+    return this.#isTimed ? `${id} ${this.#stepper.remainingTimes.join()}` : id;
   }
 
   runRound(): boolean {
-    return this.#stepper.runTimedRound();
+    return this.#isTimed ? this.#stepper.runTimedRound() : this.#stepper.runRound();
   }
 
-  *ask(isRepeating: boolean): Turns<TimedViolation | undefined> {
+  *ask(isRepeating: boolean): Turns<RecoveryOutcome | undefined> {
     yield;
     const violation = getFailure(this.#stepper) ?? this.#checker.checkNow(this.#stepper.cluster);
     return violation && { violation, isRepeating };
