@@ -8,7 +8,7 @@ import { assign, createMachine, fromPromise } from 'xstate';
 import { type Backup, writeBackup } from '../../../src/service/backup.ts';
 import { getShardIndex, toShardIndexSql } from '../../../src/service/postgres/shards/layout.ts';
 import { getShare } from '../../../src/service/postgres/shards/membership.ts';
-import { toRowKey } from '../../../src/service/postgres/tables/rows.ts';
+import { toRowKey } from '../../../src/service/actors/row-key.ts';
 import fc from '../../support/fast-check.ts';
 import { findFreePort } from '../../support/free-port.ts';
 import { account, eventually } from '../../support/postgres/account.ts';

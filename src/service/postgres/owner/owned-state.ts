@@ -8,6 +8,7 @@ import type { Charts } from '../../actors/store/charts.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
+import { toRowKey } from '../../actors/row-key.ts';
 import {
   decodeState,
   encodeHeader,
@@ -24,7 +25,6 @@ import {
   toActorRow,
   toEntryKey,
   toKeyRow,
-  toRowKey,
   toWakeupRow,
 } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';

@@ -3,7 +3,8 @@ import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER, type SqlValue } from '../connection/statement.ts';
 import { listShards, selectShards, toShardIndexSql } from '../shards/layout.ts';
-import { parseData, toJsonb, toRowKey } from './rows.ts';
+import { toRowKey } from '../../actors/row-key.ts';
+import { parseData, toJsonb } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';
 
 /** A page ends after this many actors or bytes. */

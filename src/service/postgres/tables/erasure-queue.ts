@@ -3,7 +3,8 @@ import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import { selectShards } from '../shards/layout.ts';
 import { getEntryKeys } from './key-table.ts';
-import { parseData, toJsonb, toRowKey } from './rows.ts';
+import { toRowKey } from '../../actors/row-key.ts';
+import { parseData, toJsonb } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';
 
 /*

@@ -1,14 +1,7 @@
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
-import {
-  KEY_MAPS,
-  KEYS_PER_GENERATION,
-  parseData,
-  toEntryKey,
-  toJsonb,
-  toKeyRow,
-  toRowKey,
-} from './rows.ts';
+import { toRowKey } from '../../actors/row-key.ts';
+import { KEY_MAPS, KEYS_PER_GENERATION, parseData, toEntryKey, toJsonb, toKeyRow } from './rows.ts';
 import type { Tables } from './schema.ts';
 
 /** Rows per statement when keys are imported or expired. */

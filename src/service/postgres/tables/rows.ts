@@ -10,8 +10,6 @@ import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
  * `[map, key, value]` as JSON. The remaining members of the state form the header in the `machines` table.
  */
 
-export { toRowKey };
-
 export type StoreState = ActorsState<PersistedActor>;
 
 /** The maps that the owner keeps in memory. Their rows are in the `entries` table. */
