@@ -37,7 +37,7 @@ export function listReductions(
     finalReads?.hasWaited === true &&
       'Final reads run in one order and without faults (add a read to --operations to explore all orders)',
     (finalReads?.ignoresDueTimes || (invariants.defersFinalReads && behavior.delays.size > 1)) &&
-      'Recovery can fire a timer early, even one that is always restarted before it is due (`maelstate test --simulate` tests this)',
+      'Recovery can fire a timer early, even if it is always restarted before it is due (`maelstate test --simulate` tests this)',
     (bounds.kills > 0 || /^\s*kill /m.test(bounds.script ?? '')) &&
       'A killed node restarts an hour after its last start, so quick restarts are not explored',
     program.stores &&

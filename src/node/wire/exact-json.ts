@@ -183,8 +183,8 @@ function findStringEnd(text: string, start: number): number {
 }
 
 /**
- * Serializes a value as JSON, writing each `ExactNumber` as a number with its original digits. So is
- * each string with `EXACT_NUMBER_PREFIX`, because that is how an `ExactNumber` returns from a disk.
+ * Serializes a value as JSON, writing each `ExactNumber` as a number with its original digits. A
+ * string with `EXACT_NUMBER_PREFIX` also becomes a number, because that is the stored form of one.
  */
 export function stringifyExact(value: unknown, indent?: number): string {
   return restoreNumbers(JSON.stringify(value, null, indent));

@@ -80,7 +80,7 @@ export class ClientHistories implements ClientModel {
   readonly #conditional = new Set<number>();
   /** Whether a read has returned a value or reported a missing key. */
   #hasReadResult = false;
-  /** The same for reads that began after a successful write. `undefined` until one has ended. */
+  /** The same for reads that started after a successful write. `undefined` until one has completed. */
   #hasReadResultAfterWrite: boolean | undefined;
   /** The checker's reason for not deciding a history in which an operation succeeded. */
   #inconclusive: string | undefined;

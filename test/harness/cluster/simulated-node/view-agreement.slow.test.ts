@@ -295,7 +295,7 @@ describe.each(Object.entries(tools))('the %s', (_, findViolation) => {
   });
 
   describe.each(['no faults', 'a disk', 'a restart'])('before the topology, with %s', (name) => {
-    const tell = emit(({ context }: any) => ({
+    const ping = emit(({ context }: any) => ({
       type: 'send',
       dest: context.nodeIds,
       body: { type: 'ping' },
@@ -304,7 +304,7 @@ describe.each(Object.entries(tools))('the %s', (_, findViolation) => {
       peers: ({ context, event }: any) => event.body.topology[context.nodeId],
     });
     const machine = createMachine({
-      entry: tell,
+      entry: ping,
       on: {
         topology: { actions: [setPeers, reply()] },
         // The node stores nothing, so it must not acknowledge a value.

@@ -86,7 +86,7 @@ it.each(delays.flatMap((a) => delays.flatMap((b) => (a === b ? [] : [[a, b]]))))
 it.each([
   ['counts heartbeats', 100, 500, [assign({ count: ({ context }: any) => context.count + 1 })]],
   ['reads the clock', 100, 500, [() => void Date.now()]],
-])('verify says that it fires timers early if a node %s', async (_, fast, slow, actions) => {
+])('verify reports that it fires timers early if a node %s', async (_, fast, slow, actions) => {
   const node = createFollower(fast, slow, actions);
   const { end, reductions } = await modelCheckMachine(node, workload, { ...oneValue, timers: 2 });
   expect([end, reductions.join()]).toEqual(['complete', expect.stringContaining('a timer early')]);
