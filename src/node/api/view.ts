@@ -52,8 +52,8 @@ export type SeenNode = NodeView & { readonly id: EndpointId };
  */
 export interface View<C> {
   /**
-   * Summarizes a node's snapshot. `Date.now()` returns the node's time here. The invariants and
-   * `settled` can't read the clock.
+   * Summarizes a node's snapshot. `Date.now()` returns the node's time here. The invariants,
+   * `settled`, `counts`, and `symmetry` can't read the clock.
    */
   node(snapshot: { value: unknown; context: C }): NodeView;
   /**

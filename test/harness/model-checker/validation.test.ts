@@ -104,6 +104,16 @@ it.each(['node', 'problem', 'settled', 'misstep', 'counts'])(
   },
 );
 
+it.each(['counts', 'symmetry'])('verify rejects view.%s if it reads the clock', async (name) => {
+  const abstract = (_: string, value: unknown) =>
+    typeof value === 'number' ? value < Date.now() : value;
+  const timedView = { node: view.node, [name]: abstract } as View<NodeInput>;
+  const node = createRivals(() => true);
+  await expect(modelCheckMachine(node, 'echo', { operations: 0 }, timedView)).rejects.toThrow(
+    `view.${name} read the clock`,
+  );
+});
+
 it.each(['node', 'message', 'problem', 'settled', 'misstep', 'counts', 'symmetry'])(
   'verify shows an example when view.%s is not a function',
   async (name) => {

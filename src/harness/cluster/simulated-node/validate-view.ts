@@ -1,6 +1,6 @@
 import type { View } from '../../../node/api/view.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import { runWithoutClock } from './view-sandbox.ts';
+import { createForbiddenClock, runOnClock } from './view-sandbox.ts';
 
 const validatedViews = new WeakMap<View<never>, View<never>>();
 
@@ -11,9 +11,6 @@ const TRANSITION_INVARIANT_EXAMPLE =
 
 /** Maps each deprecated view function to its current name. */
 const DEPRECATED_NAMES = { problem: 'invariant', misstep: 'transitionInvariant' };
-
-/** The view functions that decide a verdict from the nodes' summaries. */
-const CHECK_NAMES = ['invariant', 'transitionInvariant', 'settled'] as const;
 
 /** Validates a view, and returns whether it defines an invariant. */
 export function hasInvariants(view: View<never>): boolean {
@@ -33,6 +30,19 @@ const EXAMPLES = {
   counts: "(name, member, owner, as) => (name === 'heardAt' ? as.age(member, 1000) : member)",
   symmetry:
     "(name, member) => (name === 'nodeIds' ? new Set(member) : name === 'random' ? undefined : member)",
+};
+
+const USE_NODE =
+  'Read the time in view.node instead, for example:\n  node: ({ context }) => ({ isLeader: Date.now() < context.leaseUntil })';
+const USE_AGE = `Use age() in view.counts instead, for example:\n  counts: ${EXAMPLES.counts}`;
+
+/** The view functions that can't read the clock, and what to do instead. */
+const CLOCK_ADVICE = {
+  invariant: USE_NODE,
+  transitionInvariant: USE_NODE,
+  settled: USE_NODE,
+  counts: USE_AGE,
+  symmetry: USE_AGE,
 };
 
 function warnAboutUnknownProperties(view: View<never>): void {
@@ -82,11 +92,12 @@ export function validateView(view: View<never>): View<never> {
     if (deprecatedName in view)
       Reflect.set(validated, name, Reflect.get(validated, deprecatedName));
   }
-  for (const name of CHECK_NAMES) {
-    const check = validated[name] as ((...args: unknown[]) => unknown) | undefined;
-    if (!check) continue;
-    Reflect.set(validated, name, (...args: unknown[]) =>
-      runWithoutClock(name, () => check(...args)),
+  for (const [name, advice] of Object.entries(CLOCK_ADVICE)) {
+    const call = Reflect.get(validated, name) as ((...args: unknown[]) => unknown) | undefined;
+    if (!call) continue;
+    const clock = createForbiddenClock(name, advice);
+    Reflect.set(validated, name, (a: unknown, b: unknown, c: unknown, d: unknown) =>
+      runOnClock(clock, () => call(a, b, c, d)),
     );
   }
   validatedViews.set(view, validated);

@@ -13,16 +13,15 @@ export function runOnClock<T>(clock: ViewClock, callback: () => T): T {
 }
 
 /**
- * Runs a function of a view that checks the nodes' summaries. Each node has its own clock, and the
- * result for equal summaries is reused, so the function can't read the time.
+ * Returns a clock that throws, for a function of a view whose result is reused at other times.
+ *
+ * @param advice How to get the time instead.
  */
-export function runWithoutClock<T>(name: string, callback: () => T): T {
+export function createForbiddenClock(name: string, advice: string): ViewClock {
   const reject = (): never => {
-    throw new UsageError(
-      `view.${name} read the clock, but each node has its own clock. Read the time in view.node instead, for example:\n  node: ({ context }) => ({ isLeader: Date.now() < context.leaseUntil })`,
-    );
+    throw new UsageError(`view.${name} read the clock, but each node has its own clock. ${advice}`);
   };
-  return runOnClock({ now: reject, msSinceStart: reject, startedAt: 0 }, callback);
+  return { now: reject, msSinceStart: reject, startedAt: 0 };
 }
 
 const NO_TIMERS: Sandbox['timers'] = {
