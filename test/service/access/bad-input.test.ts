@@ -259,10 +259,12 @@ test('the test for an actor without history fails instead of checking nothing', 
 });
 
 test.each([
-  ['no prototype', Object.assign(Object.create(null), { code: 7 })],
-  ['a toString property', { toString: 1, code: 7 }],
-  ['such an item', [{ toString: 1, code: 7 }]],
-])('a test is generated for a rejection value with %s', async (_, reason) => {
+  ['no prototype', Object.assign(Object.create(null), { code: 7 }), '[object Object]'],
+  ['a toString property', { toString: 1 }, '[object Object]'],
+  ['such an item', [{ toString: 1 }], '[object Array]'],
+  ['an error as its cause', { cause: new Error('internal') }, '[object Object]'],
+  ['a text item', ['declined'], 'declined'],
+])('a test is generated for a rejection value with %s', async (_, reason, text) => {
   const { service, get } = await start(
     createMachine(
       {
@@ -277,7 +279,7 @@ test.each([
   await service.waitFor('a', 'failed');
   expect(await get('/a/history?as=test')).toMatchObject({
     status: 200,
-    text: expect.stringContaining('code: 7'),
+    text: expect.stringContaining(`error:"${text}"`),
   });
 });
 
