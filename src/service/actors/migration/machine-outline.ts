@@ -186,7 +186,9 @@ const FUNCTION_SYNTAX = /=>|\)\s*\{/;
 
 /** Turns `save$1` into `save`, and `{ save: save$1 }` back into `{ save }`. */
 const removeNameNumbers = (code: string) =>
-  code.replaceAll(/(?<=[\w$])\$\d+\b/g, '').replaceAll(/\b(\w+): \1\b/g, '$1');
+  code
+    .replaceAll(/(?<=[\p{ID_Continue}$])\$\d+\b/gu, '')
+    .replaceAll(/(?<![\p{ID_Continue}$])([\p{ID_Continue}$]+): \1(?![\p{ID_Continue}$])/gu, '$1');
 
 /** Minified code omits optional spaces, and has names of at most three characters. */
 const looksMinified = (code: string) =>

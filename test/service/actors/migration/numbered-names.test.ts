@@ -21,6 +21,9 @@ const styles = {
     const key = name.replace(/\$.*/, '');
     return `() => submit({ ${key === name ? key : `${key}: ${name}`} })`;
   },
+  'non-ASCII calls': (name: string): string => styles.calls(name.replace('process', '保存')),
+  'non-ASCII properties': (name: string): string =>
+    styles['shorthand properties'](name.replace('process', 'payé')),
   'named functions': (name: string) => `function ${name}() { return ${name}.result; }`,
 };
 type Style = keyof typeof styles;
