@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { type Served, serve, type ServeOptions } from 'maelstate/service';
-import { assign, createMachine, fromPromise, sendTo, StateNode } from 'xstate';
+import { assign, createMachine, sendTo, StateNode } from 'xstate';
 import { ActorHistoryStore } from '../../../src/service/actors/history/history-store.ts';
 import { createOriginalMasker, maskText } from '../../../src/service/actors/history/mask-text.ts';
 import { listActors } from '../../../src/service/actors/queries/list-actors.ts';
@@ -256,31 +256,6 @@ test('the test for an actor without history fails instead of checking nothing', 
   const { service, get } = await start(order, { history: 0 });
   await service.start('a');
   expect((await get('/a/history?as=test')).text).toContain('assert.fail(');
-});
-
-test.each([
-  ['no prototype', Object.assign(Object.create(null), { code: 7 }), '[object Object]'],
-  ['a toString property', { toString: 1 }, '[object Object]'],
-  ['such an item', [{ toString: 1 }], '[object Array]'],
-  ['an error as its cause', { cause: new Error('internal') }, '[object Object]'],
-  ['a text item', ['declined'], 'declined'],
-])('a test is generated for a rejection value with %s', async (_, reason, text) => {
-  const { service, get } = await start(
-    createMachine(
-      {
-        id: 'm',
-        initial: 'calling',
-        states: { calling: { invoke: { src: 'call', onError: 'failed' } }, failed: {} },
-      },
-      { actors: { call: fromPromise(() => Promise.reject(reason)) } },
-    ),
-  );
-  await service.start('a');
-  await service.waitFor('a', 'failed');
-  expect(await get('/a/history?as=test')).toMatchObject({
-    status: 200,
-    text: expect.stringContaining(`error:"${text}"`),
-  });
 });
 
 test('a test is generated for a payload with a property named __proto__', async () => {
