@@ -8,11 +8,27 @@ const attempt = (read: () => unknown) => {
   }
 };
 
-/** Creates a machine whose promise rejects with `reason`, and that stores what it can read of it. */
+/** The ways in which the machine can read a rejection value. */
+const readers = {
+  value: (error: any) => [
+    typeof error,
+    attempt(() => String(error)),
+    attempt(() => error.message),
+    attempt(() => error.code),
+  ],
+  text: (error: any) => (error instanceof Error ? error.message : String(error)),
+  status: (error: any) => error.status === 429,
+};
+export type Reader = keyof typeof readers;
+
+/** Creates a machine whose promise rejects with `reason`, and that stores what it reads of it. */
 export const rejectWith = (reason: unknown) =>
-  setup({ actors: { call: fromPromise(() => Promise.reject(reason)) } }).createMachine({
+  setup({
+    types: { input: {} as Reader },
+    actors: { call: fromPromise(() => Promise.reject(reason)) },
+  }).createMachine({
     id: 'call',
-    context: { read: [] as unknown[] },
+    context: ({ input }) => ({ reader: input, read: null }),
     initial: 'calling',
     states: {
       calling: {
@@ -21,12 +37,7 @@ export const rejectWith = (reason: unknown) =>
           onError: {
             target: 'failed',
             actions: assign({
-              read: ({ event: { error } }: { event: { error: any } }) => [
-                typeof error,
-                attempt(() => String(error)),
-                attempt(() => error.message),
-                attempt(() => error.code),
-              ],
+              read: ({ context, event }) => readers[context['reader'] as Reader](event.error),
             }),
           },
         },

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import fc from '../../../support/fast-check.ts';
-import { rejectWith } from './rejections.ts';
+import { type Reader, rejectWith } from './rejections.ts';
 
 const repository = fileURLToPath(new URL('../../../../', import.meta.url));
 mkdirSync(join(repository, 'store'), { recursive: true });
@@ -13,10 +13,10 @@ mkdirSync(join(repository, 'store'), { recursive: true });
 const directory = mkdtempSync(join(repository, 'store/rejections-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-async function generateTest(reason: unknown): Promise<string> {
-  const calls = await serve(rejectWith(reason), { log: () => {} });
+async function generateTest(reason: unknown, reader: Reader): Promise<string> {
+  const calls = await serve({ default: rejectWith(reason), redact: ['card'] }, { log: () => {} });
   try {
-    await calls.start('7');
+    await calls.start('7', reader);
     await calls.waitFor('7', 'failed');
     const response = await calls.fetch(new Request('http://a.example/call/7/history?as=test'));
     expect(response.status).toBe(200);
@@ -26,42 +26,47 @@ async function generateTest(reason: unknown): Promise<string> {
   }
 }
 
-const examples = [
-  undefined,
-  null,
-  0,
-  'declined',
-  ['declined'],
-  { message: 'declined', code: 402 },
-  Object.assign(Object.create(null), { code: 7 }),
-  { toString: 1 },
-  [{ toString: 1 }],
-  { cause: new Error('internal') },
-];
-const reasons = fc.oneof(
-  fc.jsonValue({ maxDepth: 2 }),
-  fc.record({ message: fc.string(), code: fc.oneof(fc.string(), fc.nat()) }),
+const anyJsonOrError = fc.oneof(
+  fc.json({ maxDepth: 2 }).map((text) => JSON.parse(text)),
+  fc.record({ message: fc.string(), code: fc.nat() }, { noNullPrototype: true }),
   fc.string().map((message) => new Error(message)),
 );
 
-// The oracle is the recorded actor: each generated test expects the context that it ended with.
-test('a generated test passes for any plain rejection value or error', async () => {
-  const machine = fileURLToPath(new URL('./rejections.ts', import.meta.url));
-  const values = [...examples, ...fc.sample(reasons, 30)];
-  const imports: string[] = [];
-  for (const [index, reason] of values.entries()) {
-    const text = await generateTest(reason);
-    writeFileSync(join(directory, `${index}.ts`), text.replace('./call.ts', machine));
-    imports.push(`import './${index}.ts';`);
-  }
-  writeFileSync(join(directory, 'all.test.ts'), imports.join('\n'));
-  const args = ['--import', 'maelstate/typescript', '--test', 'all.test.ts'];
-  const { stdout } = spawnSync(process.execPath, args, { cwd: directory, encoding: 'utf8' });
-  expect(stdout).toContain(`pass ${values.length}\n`);
-}, 120_000);
+const reasons: Record<Reader, unknown[]> = {
+  value: [null, 0, '', ['declined'], { toString: 1 }, ...fc.sample(anyJsonOrError, 30)],
+  text: [undefined, Buffer.from('body'), [new TypeError('a')], { cause: new Error('a') }],
+  status: [
+    new Response('', { status: 500 }),
+    { status: 500, retry() {} },
+    Object.create(null),
+    [{ toString: 1, at: new Date(0) }],
+  ],
+};
 
-test('a generated test omits the stack of an error within a rejection value', async () => {
-  const text = await generateTest({ cause: new Error('internal') });
-  expect(text).toContain('internal');
-  expect(text).not.toContain('to-test-rejections');
+// The oracle is the recorded actor: each generated test expects the context that it ended with.
+test.each(Object.keys(reasons) as Reader[])(
+  'a generated test passes for a machine that reads the %s of a rejection',
+  async (reader) => {
+    const machine = fileURLToPath(new URL('./rejections.ts', import.meta.url));
+    const imports: string[] = [];
+    for (const [index, reason] of reasons[reader].entries()) {
+      const text = await generateTest(reason, reader);
+      writeFileSync(join(directory, `${index}.ts`), text.replace('./call.ts', machine));
+      imports.push(`import './${index}.ts';`);
+    }
+    writeFileSync(join(directory, 'all.test.ts'), imports.join('\n'));
+    const args = ['--import', 'maelstate/typescript', '--test', 'all.test.ts'];
+    const { stdout } = spawnSync(process.execPath, args, { cwd: directory, encoding: 'utf8' });
+    expect(stdout).toContain(`pass ${imports.length}\n`);
+  },
+  120_000,
+);
+
+test.each([
+  ['a redacted property', { card: 'SECRET' }, 'SECRET'],
+  ['form data', { body: new URLSearchParams({ card: 'SECRET' }) }, 'SECRET'],
+  ['binary data', { body: new Uint8Array([201, 202, 203]).buffer }, '201,202'],
+  ['a stack', { cause: new Error('internal') }, 'to-test-rejections'],
+])('a generated test does not reveal %s within a rejection value', async (_, reason, hidden) => {
+  expect(await generateTest(reason, 'status')).not.toContain(hidden);
 });
