@@ -48,8 +48,11 @@ export class ActorHostFixture {
   sharedLimits: SharedLimits | undefined;
   /** While this is set, every write fails with it and stores nothing. */
   writeError: Error | undefined;
+  /** Whether the current host's process is shutting down. A restart resets it. */
+  isShuttingDown = false;
   host!: ActorHost;
   #state = actorStore.service.initial as ReplicatedActorsState;
+  #gracefulExits: string[] = [];
   #generation = 0;
   #clock = new SimulatedClock();
   #startedAt = 0;
@@ -106,6 +109,7 @@ export class ActorHostFixture {
     this.#startedAt = this.now;
     this.#clock = new SimulatedClock();
     this.#hasLostOwnership = false;
+    this.isShuttingDown = false;
     const version = {
       type: 'run',
       token: 0,
@@ -120,6 +124,11 @@ export class ActorHostFixture {
       directory: this.directory,
       promiseMetrics: this.promiseMetrics,
       sharedLimits: this.sharedLimits,
+      isShuttingDown: () => this.isShuttingDown,
+      gracefulExits: {
+        list: () => this.#gracefulExits,
+        store: async (ids) => (this.#gracefulExits = ids),
+      },
       state: () => this.#state,
       keep: async (change, untaken) => {
         await this.#writeGate;

@@ -52,9 +52,9 @@ export function getImmediateRole(restarts: Restarts): Role | undefined {
 
 /** Replaces the records of all trials since the last passed one, which removes the strikes. */
 export function markAsPassed(restarts: Restarts): Restarts | undefined {
-  const [process = ''] = restarts.at(-1) ?? [];
+  const [host = ''] = restarts.at(-1) ?? [];
   const earlier = restarts.filter(([, role]) => typeof role === 'string');
-  return getTrialMs(restarts) < WATCH_MS ? [...earlier, [process, 'passed']] : undefined;
+  return getTrialMs(restarts) < WATCH_MS ? [...earlier, [host, 'passed']] : undefined;
 }
 
 /**
