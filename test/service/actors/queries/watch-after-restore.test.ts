@@ -23,7 +23,7 @@ function watch(local: PersistedActor, committed: PersistedActor, since: number) 
   const owner = { execute: async () => ({}), getDispatcher: () => undefined };
   const reader = new ActorReader(settings, store, owner, () => {});
   reader.stop(); // Long polls return immediately.
-  return reader.handle('c1', { type: 'watch', id: 'a', since, msg_id: 1 });
+  return reader.handle({ type: 'watch', id: 'a', since, msg_id: 1 });
 }
 
 test('a watch from a version that a restore has discarded returns the current state', async () => {
