@@ -5,6 +5,7 @@ import type { ActorSystem } from '../system/actor-system.ts';
 import type { ContextRunner } from '../system/effects/async-context.ts';
 import { MigrationBlockedError } from '../system/restore.ts';
 import { type EffectEvent, getErrorMessage } from '../system/side-effects.ts';
+import type { ActorLocks } from './actor-locks.ts';
 import { isStorageFailure, RejectedWriteError } from './actor-writer.ts';
 import type { CrashLoopGuard } from './crash-loops/crash-loop-guard.ts';
 import type { ActorUpdate, HostEnvironment } from './host-environment.ts';
@@ -29,13 +30,12 @@ export interface Turn {
 
 /** Runs the steps of a turn in the order in which XState would process their events. */
 export class TurnRunner {
-  /** The error of each actor whose turn is waiting for storage to become available, by actor ID. */
-  readonly stalled = new Map<string, RpcError>();
   readonly #environment: HostEnvironment;
   readonly #systems: SystemCache;
   readonly #inboxes: InboxRouter;
   readonly #runInContext: ContextRunner;
   readonly #guard: CrashLoopGuard;
+  readonly #locks: ActorLocks;
 
   constructor(
     environment: HostEnvironment,
@@ -43,12 +43,14 @@ export class TurnRunner {
     inboxes: InboxRouter,
     runInContext: ContextRunner,
     guard: CrashLoopGuard,
+    locks: ActorLocks,
   ) {
     this.#environment = environment;
     this.#systems = systems;
     this.#inboxes = inboxes;
     this.#runInContext = runInContext;
     this.#guard = guard;
+    this.#locks = locks;
   }
 
   /** Runs one step of an actor: catches up, calls `update`, commits, and starts side effects. */
@@ -189,10 +191,8 @@ export class TurnRunner {
           await this.#report(id, error);
           return error;
         }
-        this.stalled.set(id, error);
+        this.#locks.reportStorageFailure(id, error);
         await new Promise<void>((resolve) => this.#environment.clock.setTimeout(resolve, delayMs));
-      } finally {
-        this.stalled.delete(id);
       }
     }
   }
