@@ -1,5 +1,10 @@
 import { DatabaseError } from './database-error.ts';
-import { CONNECT_TIMEOUT_MS, type PostgresConnection, type PostgresPool } from './pool.ts';
+import {
+  CONNECT_TIMEOUT_MS,
+  destroyConnection,
+  type PostgresConnection,
+  type PostgresPool,
+} from './pool.ts';
 
 /** Delay before the next connection attempt. It doubles after each failure. */
 const MIN_BACKOFF_MS = 50;
@@ -90,7 +95,7 @@ export class Lane {
   ): Promise<T> {
     return this.#queue.run(async () => {
       try {
-        return await work(this.#connection ?? (await this.#connect()), this.#discard);
+        return await work(this.#connection ?? (await this.#connect()), this.discard);
       } finally {
         if (!this.#isReserved) this.#release();
       }
@@ -106,7 +111,7 @@ export class Lane {
       this.#connecting ??= this.#pool
         .connect()
         .then((connection) => {
-          connection.on('error', this.#discard);
+          connection.on('error', this.discard);
           this.#connection = connection;
           if (!this.#isReserved && !this.#queue.isBusy) this.#release();
         })
@@ -124,21 +129,25 @@ export class Lane {
     }
   }
 
-  readonly #discard = () => this.#release(true);
+  /** Closes the connection, which also fails the statement in progress. */
+  readonly discard = () => this.#release(true);
 
   #release(destroy = false): void {
     const connection = this.#connection;
     this.#connection = undefined;
-    connection?.off('error', this.#discard);
-    if (destroy) connection?.on('error', () => {}); // A broken connection can report further errors.
-    connection?.release(destroy);
+    connection?.off('error', this.discard);
+    if (connection && destroy) destroyConnection(connection);
+    else connection?.release(false);
   }
 }
+
+export class TimeoutError extends Error {}
 
 export function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<T> {
   return new Promise((resolve, reject) => {
     // After a blocked event loop, `setImmediate` lets a response that has already arrived win.
-    const expire = () => setImmediate(() => reject(new Error(`timed out after ${timeoutMs} ms`)));
+    const expire = () =>
+      setImmediate(() => reject(new TimeoutError(`timed out after ${timeoutMs} ms`)));
     const timer = setTimeout(expire, timeoutMs);
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
