@@ -129,15 +129,34 @@ export async function prepareSchema({ control: query }: Database, schema: string
   await checkSchemaVersion(query, schema);
   await applyAdditions(query, schema, server.role);
   await repairWriteFunction(query, schema, server.role);
-  // EXPLAIN checks privileges without running the statement.
-  const checks = Object.entries(WRITTEN_COLUMNS).map(
-    ([table, column]) => `
-      EXPLAIN INSERT INTO ${schema}.${table} DEFAULT VALUES;
-      EXPLAIN UPDATE ${schema}.${table} SET ${column} = ${column};
-      EXPLAIN DELETE FROM ${schema}.${table};`,
-  );
-  await query(checks.join(''));
+  await query(buildPrivilegeChecks(schema));
   await discardStaleAdditions(query, schema);
+}
+
+/** Returns statements that fail if the role can't write every table. EXPLAIN runs nothing. */
+const buildPrivilegeChecks = (schema: string) =>
+  Object.entries(WRITTEN_COLUMNS)
+    .map(
+      ([table, column]) => `
+        EXPLAIN INSERT INTO ${schema}.${table} DEFAULT VALUES;
+        EXPLAIN UPDATE ${schema}.${table} SET ${column} = ${column};
+        EXPLAIN DELETE FROM ${schema}.${table};`,
+    )
+    .join('');
+
+/**
+ * Returns whether a row-level security policy applies to this role. A row that violates a policy has
+ * the same SQLSTATE as a missing privilege.
+ *
+ * @throws DatabaseError if the role lacks a privilege
+ */
+export async function hasRowSecurity({ database, schema }: Tables): Promise<boolean> {
+  const [row] = await database.write<{ is_active: boolean }>(
+    `${buildPrivilegeChecks(schema)}
+     SELECT bool_or(row_security_active(name)) AS is_active FROM unnest($1::text[]) AS name`,
+    [Object.keys(WRITTEN_COLUMNS).map((table) => `${schema}.${table}`)],
+  );
+  return row?.is_active === true;
 }
 
 /**
