@@ -8,6 +8,7 @@ import { type BackupPages, PAGED_MAPS, type PagedMap, parsePage } from '../backu
 import { type BackupContents, withBackupFile } from '../backup.ts';
 import { DatabaseError } from './connection/database-error.ts';
 import { BULK_TIMEOUT_MS, type Query } from './connection/database.ts';
+import { checkShardCount, listShards } from './shards/layout.ts';
 import { REQUIRE_FLUSH } from './tables/lease.ts';
 import {
   encodeHeader,
@@ -34,17 +35,25 @@ const COLUMNS = {
     'item->>0, item->>1, item->>2, extract(epoch FROM now()) * 1000 - (item->>3)::float8 / 1000',
 };
 
+interface RestoreOptions {
+  definition: NodeDefinition;
+  program: ActorProgram;
+  /** The number of shards that this process is configured with. */
+  shardCount: number | undefined;
+  log: Log;
+}
+
 type Rows = [table: keyof typeof COLUMNS, rows: unknown[]];
 
 /**
- * Imports a backup, or the log of a data directory, unless the machine already has data in the database.
+ * Imports a backup, or the log of a data directory, unless the machine has ever stored an actor in the database.
  *
  * @throws UsageError if the file is not a backup of this machine
  */
 export async function restoreToPostgres(
   file: string,
   tables: Tables,
-  { definition, program, log }: { definition: NodeDefinition; program: ActorProgram; log: Log },
+  { definition, program, shardCount, log }: RestoreOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const storage = program.actorStorage;
@@ -56,9 +65,9 @@ export async function restoreToPostgres(
       throw new UsageError('A newer release wrote it. Upgrade maelstate.');
     const state = storage.store.restore(applied.state, applied.shape) as StoreState;
     const header = encodeHeader(storage.store.version, state, { keysSwapped: false });
-    return writeState(tables, header, listRows(storage, state, pages), signal);
+    return writeState(tables, shardCount, header, listRows(storage, state, pages), signal);
   };
-  if (!(await hasData(tables, tables.database.scan))) {
+  if (!(await readMachine(tables, tables.database.scan)).hasStoredActor) {
     const count = await withBackupFile(file, program.name, restore).catch((error: Error) => {
       if (error instanceof DatabaseError || signal.aborted) throw error;
       throw new UsageError(`Cannot restore ${file}: ${error.message}`);
@@ -66,41 +75,59 @@ export async function restoreToPostgres(
     if (count !== undefined) return log(`Restored ${file} (actors: ${count})`);
   }
   log(
-    `Skipped restoring ${file}, because PostgreSQL already has data for "${definition.actors}". To start from the backup, use an empty schema.`,
+    `Skipped restoring ${file}, because this schema has already stored actors of "${definition.actors}". To start from the backup, use an empty schema.`,
   );
 }
 
-/** Returns whether the machine has ever stored an actor, or has shards. */
-async function hasData({ schema, machine }: Tables, query: Query): Promise<boolean> {
-  const rows = await query<{ header: string | null; has_rows: boolean }>(
-    `SELECT header, EXISTS (SELECT FROM ${schema}.actors WHERE machine = $1)
-       OR EXISTS (SELECT FROM ${schema}.entries WHERE machine = $1) AS has_rows
-     FROM ${schema}.machines WHERE machine = $1`,
-    [machine],
+/** Reads the rows of a machine and of its shards. */
+async function readMachine(tables: Tables, query: Query, lock = '') {
+  const { schema, machine } = tables;
+  const readRows = (names: string[]) =>
+    query<{ header: string | null; is_leased: boolean }>(
+      `SELECT header, lease_until > clock_timestamp() AS is_leased FROM ${schema}.machines
+       WHERE machine = ANY ($1) ${lock}`,
+      [names],
+      BULK_TIMEOUT_MS,
+    );
+  const [{ header = null } = {}] = await readRows([machine]);
+  const shardCount: number | undefined = JSON.parse(header ?? '{}').shards;
+  const leaseNames = listShards(tables, shardCount).map(({ leaseName }) => leaseName);
+  const leases = await readRows(leaseNames);
+  const actors = await query(`SELECT FROM ${schema}.actors WHERE machine = $1 LIMIT 1`, [machine]);
+  const hasDeletedActor = leases.some(
+    (row) => JSON.parse(row.header ?? '{}').members?.lastGone > 0,
   );
-  const { members, shards } = JSON.parse(rows[0]?.header ?? '{}');
-  return rows[0]?.has_rows || members?.lastGone > 0 || shards !== undefined;
+  return {
+    header,
+    leaseNames,
+    isRunning: leases.some((row) => row.is_leased),
+    hasStoredActor: actors.length > 0 || hasDeletedActor,
+  };
 }
 
 /**
- * Writes a whole state in one transaction and fences the owner, if any.
+ * Writes a whole state, without shards, in one transaction. It also fences the owners, if any.
  *
- * @returns the number of actors, or `undefined` if the machine has data
+ * @returns the number of actors, or `undefined` if the machine has stored an actor
  */
 function writeState(
   tables: Tables,
+  shardCount: number | undefined,
   header: string,
   batches: AsyncIterable<Rows>,
   signal: AbortSignal,
 ) {
   const { database, schema, machine } = tables;
   return database.transaction(async (query) => {
+    const current = await readMachine(tables, query, 'FOR UPDATE');
+    if (current.hasStoredActor) return undefined;
+    // A running process would keep using its own number of shards.
+    if (current.isRunning) checkShardCount(machine, current.header, shardCount);
     await query(
-      `SELECT FROM ${schema}.machines WHERE machine = $1 FOR UPDATE`,
-      [machine],
-      BULK_TIMEOUT_MS,
+      `DELETE FROM ${schema}.entries WHERE machine = ANY ($2);
+       DELETE FROM ${schema}.machines WHERE machine = ANY ($2) AND machine <> $1`,
+      [machine, current.leaseNames],
     );
-    if (await hasData(tables, query)) return undefined;
     let actorCount = 0;
     for await (const [table, rows] of batches) {
       signal.throwIfAborted();

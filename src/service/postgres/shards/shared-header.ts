@@ -3,7 +3,7 @@ import { type Charts, registerChartVersion } from '../../actors/store/charts.ts'
 import { REQUIRE_FLUSH } from '../tables/lease.ts';
 import type { HeaderNotes } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
-import { listShards } from './layout.ts';
+import { checkShardCount, listShards } from './layout.ts';
 
 /** Makes this process's machine version current. It retains only the versions in `used`, or all if that is omitted. */
 export function registerMachineVersion(
@@ -24,6 +24,7 @@ export async function readShardNotes(tables: Tables) {
     `SELECT seq, header FROM ${schema}.machines WHERE machine = ANY ($1) ORDER BY array_position($1, machine)`,
     [[machine, ...names]],
   );
+  checkShardCount(machine, own?.header ?? null, shard?.count); // A restore can change the number.
   const header = JSON.parse(own?.header as string) as { charts?: Charts };
   return {
     seq: own?.seq as string,
