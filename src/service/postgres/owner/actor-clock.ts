@@ -42,8 +42,13 @@ export class ActorClock {
 
   /** Compares the clocks after a statement that was sent at `sentAt`, by this clock, returned the server's time. */
   synchronize(sentAt: number, serverTime: number): void {
-    this.#maxOrigin = Math.min(this.#maxOrigin, this.#origin + serverTime - sentAt);
-    this.#origin = Math.max(this.#origin, serverTime - performance.now());
+    const [minOrigin, maxOrigin] = [
+      serverTime - performance.now(),
+      this.#origin + serverTime - sentAt,
+    ];
+    const hasJumped = minOrigin > this.#maxOrigin;
+    this.#maxOrigin = hasJumped ? maxOrigin : Math.min(this.#maxOrigin, maxOrigin);
+    this.#origin = Math.max(this.#origin, minOrigin);
     this.#systemOrigin = getSystemOrigin();
     const [least, most] = [sentAt - serverTime, this.now() - serverTime];
     if (this.offset < least - TOLERANCE_MS || this.offset > most + TOLERANCE_MS)
