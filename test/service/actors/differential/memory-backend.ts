@@ -20,7 +20,15 @@ export const memoryBackend: Backend = {
       await undefined;
       if (change) apply({ type: 'keep', changes: [change] });
     };
-    const environment = { name: machine.id, machine, state: () => state, keep, log: () => {} };
+    const gracefulExits = { list: () => [], store: async () => {} };
+    const environment = {
+      name: machine.id,
+      machine,
+      state: () => state,
+      keep,
+      gracefulExits,
+      log: () => {},
+    };
     return async () => {
       const host = createHost({ ...environment, clock: globalThis, now: Date.now }, ActorHost);
       return {

@@ -21,7 +21,15 @@ const events = fc.array(
 const faults = fc.array(
   fc.oneof(
     { weight: 8, arbitrary: fc.constant('none') },
-    fc.constantFrom('lost request', 'lost response', 'busy', 'slow', 'failed commit', 'new owner'),
+    fc.constantFrom(
+      'lost request',
+      'lost response',
+      'busy',
+      'slow',
+      'failed commit',
+      'new owner',
+      'release',
+    ),
   ),
   { maxLength: 150, size: 'max' },
 );
@@ -36,11 +44,22 @@ test('under any faults, events arrive in order and each gets its outcome once', 
       const arrivals = new Set<number>();
       const outcomes: { number: number; isRejected: boolean; hasArrived: boolean }[] = [];
       let owner: OutboxDispatcher | undefined;
+      /** The events that the current owner has seen accepted, and those that a release left in the outbox. */
+      const accepted = new Set<number>();
+      const unflushed: number[] = [];
+      const release = async (dispatcher: OutboxDispatcher) => {
+        const before = [...accepted];
+        await dispatcher.flush();
+        if (owner !== dispatcher) return;
+        unflushed.push(...before.filter((number) => outbox.has(number)));
+        changeOwner();
+      };
 
       const takeFault = async () => {
         const fault = remainingFaults.shift();
         await new Promise((resolve) => setTimeout(resolve, fault === 'slow' ? 6000 : 1));
         if (fault === 'new owner') changeOwner();
+        if (fault === 'release') void release(owner!);
         return fault;
       };
       const ask = async (_: string, { type, key }: Record<string, unknown>) => {
@@ -54,17 +73,24 @@ test('under any faults, events arrive in order and each gets its outcome once', 
       };
       const changeOwner = () => {
         owner?.stop();
+        accepted.clear();
         const dispatcher: OutboxDispatcher = new OutboxDispatcher({
           machine: 'payer',
           log: () => {},
-          ask,
+          ask: async (machine, request) => {
+            const response = await ask(machine, request);
+            const isAccepted = Object.keys(response).join() === 'delivery';
+            if (isAccepted && owner === dispatcher) accepted.add(Number(request['key']));
+            return response;
+          },
           settle: async (_, { key }, rejection) => {
             const [number, hasArrived] = [Number(key), arrivals.has(Number(key))];
             const fault = await takeFault();
             if (fault === 'failed commit' || owner !== dispatcher)
               throw new RpcError('temporarily-unavailable', 'The commit failed');
             if (fault === 'busy' && rejection !== undefined) return false;
-            outbox.delete(number);
+            // A flush can repeat an acknowledgment.
+            if (!outbox.delete(number) && rejection === undefined) return true;
             outcomes.push({ number, isRejected: rejection !== undefined, hasArrived });
             return true;
           },
@@ -79,6 +105,7 @@ test('under any faults, events arrive in order and each gets its outcome once', 
       changeOwner();
       await jest.runAllTimersAsync();
 
+      expect(unflushed).toEqual([]);
       expect(outcomes.toSorted((a, b) => a.number - b.number)).toEqual(
         sent.map(({ isRejected }, number) => ({ number, isRejected, hasArrived: true })),
       );
