@@ -114,6 +114,37 @@ describeOnPostgres('when PostgreSQL rejects a commit', () => {
     expect(await query(streams)).toEqual([{ numbers: [[1, 3]] }]);
   });
 
+  test('a policy rejects only its row, but a missing privilege is an outage', async () => {
+    const accounts = await start(account);
+    await query(`ALTER TABLE @.actors ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+      CREATE POLICY named ON @.actors USING (true) WITH CHECK (id <> 'bad')`);
+    const deposit = async (id: string) =>
+      (await call(accounts, 'POST', `/account/${id}`, { type: 'deposit' })).status;
+    expect([await deposit('bad'), await deposit('good')]).toEqual([409, 200]);
+    await query(`REVOKE INSERT ON @.actors FROM app`);
+    expect(await deposit('good')).toBe(503);
+  });
+
+  test.each([
+    ["a promise's result", 3],
+    ['other events', 150],
+  ])('events that queue behind %s on a locked row get 503 and have no effect', async (_, count) => {
+    const { machine, charges } = createOrders();
+    const orders = await start(machine);
+    const isPaying = count === 3;
+    await orders.send('a', isPaying ? { type: 'pay' } : rename('first'));
+    const unlock = await holdOpen(`SELECT FROM @.actors WHERE id = 'a' FOR UPDATE`);
+    charges[0]?.('first');
+    const responses = await Promise.all(
+      Array.from({ length: count }, () => call(orders, 'POST', '/order/a', rename('late'))),
+    );
+    await unlock();
+    expect(new Set(responses.map(({ status }) => status))).toEqual(new Set([503]));
+    await eventually(async () =>
+      expect(await orders.get('a')).toMatchObject({ context: { name: 'first' } }),
+    );
+  });
+
   test('a locked row delays only its own actor', async () => {
     const orders = await start(createOrders().machine);
     await orders.send('locked', rename('a'));

@@ -10,6 +10,7 @@ export class TcpProxy {
   targetPort: number;
   readonly #server = createServer({ noDelay: true }, (client) => this.#accept(client));
   readonly #sockets = new Set<Socket>();
+  readonly #dropping = new WeakSet<Socket>();
   #cut: { marker: string; onCut(): void } | undefined;
   #isSilent = false;
 
@@ -47,6 +48,11 @@ export class TcpProxy {
     return new Promise((onCut) => (this.#cut = { marker, onCut }));
   }
 
+  /** Drops all further packets of the open connections, as after a failover. New connections work. */
+  dropPackets(): void {
+    for (const socket of this.#sockets) this.#dropping.add(socket);
+  }
+
   /** Undoes `cutBeforeSync`, and returns whether the proxy had gone silent. */
   reconnect(): boolean {
     const wasSilent = this.#isSilent;
@@ -64,14 +70,17 @@ export class TcpProxy {
   #accept(client: Socket): void {
     const server = connect({ port: this.targetPort, host: '127.0.0.1', noDelay: true });
     client.on('data', (chunk: Buffer) => {
-      if (this.#isSilent) return;
+      if (this.#isSilent || this.#dropping.has(client)) return;
       if (!this.#cut || !chunk.includes(this.#cut.marker)) return void server.write(chunk);
       const end = chunk.lastIndexOf(SYNC);
       server.write(end === -1 ? chunk : chunk.subarray(0, end));
       this.#isSilent = true;
       this.#cut.onCut();
     });
-    server.on('data', (chunk) => this.#isSilent || client.write(chunk));
+    server.on(
+      'data',
+      (chunk) => this.#isSilent || this.#dropping.has(client) || client.write(chunk),
+    );
     for (const [socket, peer] of [
       [client, server],
       [server, client],
