@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
+import { connect } from 'maelstate/client';
+import { eventually } from '../support/postgres/account.ts';
 
 const root = join(import.meta.dirname, '../..');
 const dataDir = mkdtempSync(join(tmpdir(), 'shop-'));
@@ -29,7 +31,7 @@ async function freePort(): Promise<number> {
  * it.
  */
 async function start(file: string, variables: Record<string, string> = {}) {
-  const port = await freePort();
+  const port = Number(variables['PORT'] ?? (await freePort()));
   const args = [
     '--import',
     join(root, 'dist/typescript.js'),
@@ -51,7 +53,7 @@ async function start(file: string, variables: Record<string, string> = {}) {
       }
     }
   };
-  return { shop, post };
+  return { shop, post, port };
 }
 
 test.each(['hono.ts', 'express.ts'])(
@@ -71,6 +73,27 @@ test.each(['hono.ts', 'express.ts'])(
     });
   },
 );
+
+test('the shop in hono.ts exits on SIGTERM, and a watcher continues with the next process', async () => {
+  for (const shop of shops) shop.kill('SIGKILL');
+  const first = await start('hono.ts');
+  await first.post('/cart/watched/tea');
+  const client = await connect('order', { address: `http://127.0.0.1:${first.port}/orders` });
+  try {
+    const actor = await client.actor('watched');
+    actor.subscribe(() => {});
+    await first.post('/cart/watched/milk');
+    first.shop.kill('SIGTERM');
+    expect(await once(first.shop, 'exit')).toEqual([0, null]);
+    const { post } = await start('hono.ts', { PORT: String(first.port) });
+    await post('/cart/watched/jam');
+    await eventually(async () =>
+      expect(actor.getSnapshot().context).toMatchObject({ items: ['tea', 'milk', 'jam'] }),
+    );
+  } finally {
+    await client.close();
+  }
+});
 
 test('the shop in login.ts limits a user to their own orders and events, and lets the admin access all orders', async () => {
   const { post } = await start('login.ts', { ANN: 'tea', ADMIN: 'milk' });

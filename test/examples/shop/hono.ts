@@ -15,4 +15,12 @@ app.post('/cart/:id/:item', async (context) => {
 });
 app.all('/orders/*', (context) => orders.fetch(context.req.raw));
 
-listen({ fetch: app.fetch, hostname: '127.0.0.1', port: Number(PORT) });
+const server = listen({ fetch: app.fetch, hostname: '127.0.0.1', port: Number(PORT) });
+
+async function shutDown() {
+  server.close(); // Stops accepting connections. Don't wait for the open ones.
+  await orders.close();
+  // Exits even if a connection stays open or a promise ignores its signal.
+  setTimeout(() => process.exit(), 1000).unref();
+}
+process.once('SIGTERM', shutDown).once('SIGINT', shutDown);
