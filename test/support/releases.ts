@@ -4,8 +4,8 @@ import { describe } from '@jest/globals';
 
 export const CURRENT_RELEASE = join(import.meta.dirname, '../..');
 
-/** The releases that can build durable actors, newest first. `.ci/build-releases` builds the first two. */
-const COMMITS = ['2614882a', '9492943e', '49bed210', '5c75595b', '24877b0'];
+/** The releases that can build durable actors, newest first. `.ci/build-releases` builds the first three. */
+const COMMITS = ['6514ef18', '2614882a', '9492943e', '49bed210', '5c75595b', '24877b0'];
 
 /** A directory that has a built checkout of some releases, each named after its commit. */
 const { RELEASES } = process.env;

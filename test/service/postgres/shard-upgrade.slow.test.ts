@@ -24,8 +24,7 @@ withReleases(describeOnPostgres)('the previous release with shards', () => {
     async function expectHealthy() {
       await deployment.waitForBalance();
       await workload.expectProgress();
-      // The previous release counts the calls of a crashed process of this release for a minute.
-      await calls.expectProgress(120_000);
+      await calls.expectProgress();
       keys.push(`key${keys.length}`);
       for (const key of keys) await workload.send('keyed', { type: 'deposit', dollars: 1 }, key);
       expect((await workload.get('keyed')).context.deposits).toBe(keys.length);
