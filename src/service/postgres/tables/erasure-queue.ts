@@ -15,6 +15,10 @@ import type { ShardTables, Tables } from './schema.ts';
  * - `key` is the actor's slot as one hexadecimal digit and then its ID, so each shard reads its own ranges.
  * - `data` is the ID as JSON.
  * - `orphaned_at` identifies the first erasure pass since the deletion, if there has been one.
+ *
+ * The header's `erasureQueueToken` is the fencing token of the last owner that added all deleted actors
+ * to the queue. Earlier releases don't maintain the queue, so after such a release was the owner, the
+ * next owner scans all keys once in the background and adds the missing actors.
  */
 
 /** Rows per statement. */
@@ -118,8 +122,8 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
 
 /**
  * Deletes the idempotency keys of those actors that are still missing. A key starts with `["ID",`,
- * so an actor's keys are adjacent in the primary key. Only keys that are stored as a digest, because
- * of their length, must be searched.
+ * so an actor's keys are adjacent in the primary key. Only keys that are stored as a digest must be
+ * searched, which are those that exceed 400 characters together with their actor's ID.
  */
 async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly string[]) {
   const table = `${schema}.idempotency_keys`;
