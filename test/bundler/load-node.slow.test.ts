@@ -114,3 +114,18 @@ it('reports the source file and line when a node process throws', async () => {
   const { stdout } = await lab.run('test -w echo --node-count 1 --bin fails.ts'.split(' '));
   expect(stdout).toMatch(/Error: oh[^]*fails\.ts:6:/);
 });
+
+it.each([
+  ['run', 'limits', '{ charg: {} }', 'Unknown actor "charg" in the limits export.'],
+  ['build', 'createOn', "'POST'", 'Invalid createOn export "POST".'],
+])('%s reports an invalid %s export without a stack trace', async (command, name, value, text) => {
+  const source = `import { createMachine } from 'xstate';
+export default createMachine({ id: 'order' });
+export const ${name} = ${value};`;
+  write(`${name}.ts`, source);
+  const output = command === 'build' ? ['-o', 'built'] : [];
+  const { status, stderr } = await lab.run([command, `${name}.ts`, ...output]);
+  expect(status).not.toBe(0);
+  expect(stderr).toContain(text);
+  expect(stderr).not.toMatch(/^\s+at /m);
+});
