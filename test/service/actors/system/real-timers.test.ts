@@ -17,7 +17,7 @@ test('no timer fires before its delay has passed, however long its step takes', 
     delays: { drawn: ({ context }) => context.delayMs },
   }).createMachine({
     id: 'alarm',
-    context: ({ input }) => input,
+    context: ({ input }: any) => input,
     initial: 'set',
     on: { poll: { actions: [] } },
     states: {
