@@ -128,6 +128,27 @@ describeOnNats('in a Raft cluster', () => {
   beforeAll(async () => void (server = await NatsServer.start()));
   afterAll(() => server.stop());
 
+  test('a leader hands over its actors before it waits for its clients', async () => {
+    const nodes = ['n0', 'n1', 'n2'];
+    const options = { nats: server.url, cluster: 'handover', nodes, electionTimeout: 1000 };
+    const startedOn: string[] = [];
+    const services = await Promise.all(
+      nodes.map((id) => {
+        const src = fromPromise(() => new Promise(() => startedOn.push(id)));
+        return open(createMachine({ id: 'job', invoke: { src } }), { ...options, id });
+      }),
+    );
+    await services[0].start('a');
+    await eventually(async () => expect(startedOn).toHaveLength(1));
+    const leader = services[nodes.indexOf(startedOn[0]!)];
+    // This request stays pending until another node has restarted the promise.
+    const authorize = () =>
+      eventually(async () => expect(startedOn).toHaveLength(2)).then(() => true);
+    const response = leader.fetch(new Request('http://localhost/job/a'), authorize);
+    await leader.close();
+    expect((await response).status).toBe(200);
+  });
+
   test('a follower omits the accepted events from undelivered and drop', async () => {
     const nodes = ['n0', 'n1', 'n2'];
     const options = { nats: server.url, nodes, electionTimeout: 1000 };

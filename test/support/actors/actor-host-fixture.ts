@@ -76,6 +76,12 @@ export class ActorHostFixture {
     return this.#startedAt + this.#clock.now();
   }
 
+  /** Stops the host gracefully. */
+  release(): Promise<void> {
+    this.host.stop();
+    return this.host.recordGracefulExit();
+  }
+
   /** Blocks writes until the returned function is called. */
   blockWrites(): () => void {
     const gate = createDeferred<void>();

@@ -85,7 +85,7 @@ class Supervisor {
 
   async end(ending = this.ending): Promise<void> {
     const { fixture } = this;
-    if (ending === 'deployment') await fixture.host.release();
+    if (ending === 'deployment') await fixture.release();
     if (ending === 'stall') fixture.stall(35_000);
     if (ending !== 'crash') fixture.host.stop();
     if (ending === 'crash' || ending === 'deployment') thisProcess.id = createProcessId();

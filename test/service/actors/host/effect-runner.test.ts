@@ -107,7 +107,7 @@ test('a restart counts only for the promises that start again', async () => {
   fixture.restart();
   for (const id of ['b', 'a', 'c']) await fixture.send(id, { type: 'pay' });
   const restart = async () => {
-    await fixture.host.release();
+    await fixture.release();
     await fixture.pass(1);
     fixture.restart(true);
     await fixture.host.wake('a');

@@ -61,7 +61,7 @@ function createJob() {
     await fixture.pass(100);
   }
   async function deploy() {
-    await fixture.host.release();
+    await fixture.release();
     thisProcess.id = createProcessId();
     fixture.stall(1);
     fixture.restart();
@@ -110,7 +110,7 @@ test('a graceful stop rewrites no actor, and never delays a restart', async () =
   for (let id = 0; id < 20; id++) await fixture.send(`${id}`, { type: 'promise' });
   for (let count = 1; count <= 40; count++) {
     const { length } = fixture.changes;
-    await fixture.host.release();
+    await fixture.release();
     expect(fixture.changes).toHaveLength(length);
     await deploy();
     expect(runs).toHaveLength(20 * (count + 1));
@@ -123,7 +123,7 @@ test('crashes count in a process that stopped an earlier host gracefully', async
   const takeOver = async () => (fixture.stall(1), fixture.restart(), fixture.pass(0));
   await takeOver();
   for (let crashes = 0; crashes < 2; crashes++) {
-    if (crashes === 0) await fixture.host.release().then(takeOver);
+    if (crashes === 0) await fixture.release().then(takeOver);
     thisProcess.id = createProcessId();
     await takeOver();
   }
