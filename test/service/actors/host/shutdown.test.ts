@@ -12,18 +12,20 @@ const KINDS = ['promise', 'nested', 'callback', 'observable', 'timeout', 'action
 function createJob() {
   const runs: { resolve(): void; reject(error: Error): void }[] = [];
   const run = () => new Promise<void>((resolve, reject) => runs.push({ resolve, reject }));
-  const promise = fromPromise(run);
+  const signals: AbortSignal[] = [];
+  const promise = fromPromise(({ signal }) => (signals.push(signal), run()));
   const invoke = (src: any) => ({ invoke: { src, onDone: 'succeeded', onError: 'failed' } });
   const machine = setup({
     actors: {
       promise,
       timeout: promise,
       nested: setup({ actors: { promise } }).createMachine({ invoke: { src: 'promise' } }),
-      callback: fromCallback(({ receive }) => {
+      callback: fromCallback(({ receive, sendBack }) => {
         void run();
         receive(() => {
           throw new Error('closed');
         });
+        return () => sendBack({ type: 'ping' });
       }),
       observable: fromObservable(() => ({
         subscribe: ({ error }: any) => (run().catch(error), { unsubscribe() {} }),
@@ -67,7 +69,7 @@ function createJob() {
     fixture.restart();
     await fixture.pass(0);
   }
-  return { fixture, runs, fail, deploy };
+  return { fixture, runs, signals, fail, deploy };
 }
 
 test.each(KINDS)(
@@ -84,6 +86,14 @@ test.each(KINDS)(
     expect(runs).toHaveLength(2);
   },
 );
+
+test('a timeout during a shutdown still aborts its call', async () => {
+  const { fixture, signals, fail } = createJob();
+  await fixture.send('a', { type: 'timeout' });
+  fixture.isShuttingDown = true;
+  await fail('timeout');
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+});
 
 test.each(KINDS)('a failure before a shutdown is committed: %s', async (kind) => {
   const { fixture, runs, fail, deploy } = createJob();
