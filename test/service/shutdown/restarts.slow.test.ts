@@ -114,6 +114,19 @@ describeOnPostgres('with PostgreSQL', () => {
   const postgres = usePostgres();
   afterEach(closeAll);
 
+  test("a correction of the host's clock doesn't delay a timer", async () => {
+    const offer = createMachine({
+      id: 'offer',
+      initial: 'open',
+      states: { open: { after: { 50: 'over' } }, over: {} },
+    });
+    const offers = await postgres.start(offer);
+    const { now } = Date;
+    jest.spyOn(Date, 'now').mockImplementation(() => now() + 3_600_000);
+    await offers.start('a');
+    await eventually(async () => expect(await offers.get('a')).toMatchObject({ value: 'over' }));
+  });
+
   describe.each([undefined, 2])('and %s shards', (shards) => {
     testRestarts(() => ({
       postgres: postgres.server.getUrl(),

@@ -1,6 +1,6 @@
 import type { Takeover } from '../tables/lease.ts';
 
-/** The stored offset is rewritten when it is wrong by more than this. */
+/** Smaller differences between two clocks are ignored. */
 const TOLERANCE_MS = 100;
 
 const getSystemOrigin = () => Date.now() - performance.now();
@@ -31,13 +31,16 @@ export class ActorClock {
   }
 
   /**
-   * Returns how far `now()` can be behind. It is rounded down, and a later `synchronize` can add the
-   * latency of a response and the time for which the host was suspended.
+   * Whether the host's clock has jumped ahead since the last `synchronize`. Either the host was
+   * suspended, which this clock has missed, or its clock was corrected. Only the server can tell which.
    */
+  get mayBeStale(): boolean {
+    return getSystemOrigin() - this.#systemOrigin > TOLERANCE_MS;
+  }
+
+  /** Returns how far `now()` can be behind. It is rounded down, and it lacks the latency of a response. */
   getMaxLagMs(): number {
-    const latencyMs = Math.max(0, this.#maxOrigin - this.#origin);
-    const suspendedMs = Math.max(0, Math.trunc(getSystemOrigin() - this.#systemOrigin));
-    return 1 + Math.ceil(latencyMs) + suspendedMs;
+    return 1 + Math.ceil(Math.max(0, this.#maxOrigin - this.#origin));
   }
 
   /** Compares the clocks after a statement that was sent at `sentAt`, by this clock, returned the server's time. */

@@ -47,7 +47,7 @@ test('no timer fires before its delay has passed, however long its step takes', 
   }
 });
 
-test("the PostgreSQL clock's maximum lag covers any latency and suspension", () => {
+test("the PostgreSQL clock's maximum lag covers any latency, and it notices a suspension", () => {
   const duration = fc.double({ min: 0, max: 300, noNaN: true });
   const round = fc.record({
     requestMs: duration,
@@ -70,6 +70,8 @@ test("the PostgreSQL clock's maximum lag covers any latency and suspension", () 
         clock?.synchronize(sentAt, response);
         clock ??= new ActorClock({ seq: 0, header: null, clock: 0, serverTime: response, sentAt });
         serverTime += suspendedMs;
+        expect(clock.mayBeStale).toBe(suspendedMs > 0);
+        if (clock.mayBeStale) continue;
         const lagMs = serverTime - clock.now();
         expect(clock.getMaxLagMs()).toBeGreaterThanOrEqual(lagMs - 0.01);
         expect(clock.getMaxLagMs()).toBeLessThan(lagMs + maxRequestMs + 5);
