@@ -9,7 +9,7 @@ test.each([
   ['timer', []],
   ['promise', []],
   ['actor', []],
-  ['watch', ['it is idle', 'no more changes']],
+  ['watch', ['it is idle', 'it is waiting', 'no more changes']],
   ['waitFor', ['The client is closed']],
   ['events', ['no more events']],
 ])(
