@@ -118,7 +118,7 @@ export function restoreError(error: Error, record: unknown): Error {
 }
 
 /** Beyond the limits, a field that stands for a symbol stays a string, and is written back unchanged. */
-function toPropertyKey(field: string): string | symbol {
+export function toPropertyKey(field: string): string | symbol {
   if (!field.startsWith(SYMBOL)) return field;
   const name = field.slice(SYMBOL.length);
   if (symbolNames.size < MAX_SYMBOLS && name.length <= MAX_SYMBOL_LENGTH) symbolNames.add(name);
