@@ -53,11 +53,30 @@ const shapes: Record<string, (name: string, value: string) => unknown> = {
   string: (name, value) => `declined\n${name}: ${value}`,
 };
 const names = ['Authorization', 'proxy-authorization', 'Cookie', 'set-cookie', 'X-Api-Key'];
-const cases = Object.entries(shapes).flatMap(([shape, create], row) =>
+const headerCases = Object.entries(shapes).flatMap(([shape, create], row) =>
   names
     .filter((_, column) => isThorough || column === row % 4 || column === 4)
     .map((name) => ({ id: `${shape}-${name}-0`, create: () => create(name, `A ${SECRET}`) })),
 );
+
+const HREF = `https://${SECRET}:${SECRET}@pay.example/declined?key=${SECRET}&${SECRET}`;
+class ApiUrl extends URL {}
+
+/** The ways in which a thrown value can hold a URL. */
+const urlShapes: Record<string, () => unknown> = {
+  url: () => new URL(HREF),
+  urlProperty: () => withFields({ url: new URL(HREF) }),
+  urlCause: () => new Error('declined', { cause: new URL(HREF) }),
+  urlInObject: () => ({ reason: 'declined', url: new URL(HREF) }),
+  urlInList: () => ['declined', new URL(HREF), { request: { url: new URL(HREF) } }],
+  urlSubclass: () => withFields({ url: new ApiUrl(HREF) }),
+  query: () => withFields({ query: new URL(HREF).searchParams }),
+  queryInObject: () => ({ reason: 'declined', query: new URL(HREF).searchParams }),
+};
+const cases = [
+  ...headerCases,
+  ...Object.entries(urlShapes).map(([id, create]) => ({ id, create })),
+];
 
 function fail(id: string): never {
   throw cases.find((candidate) => candidate.id === id)?.create();

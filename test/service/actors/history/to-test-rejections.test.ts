@@ -34,7 +34,13 @@ const anyJsonOrError = fc.oneof(
 
 const reasons: Record<Reader, unknown[]> = {
   value: [null, 0, '', ['declined'], { toString: 1 }, ...fc.sample(anyJsonOrError, 30)],
-  text: [undefined, Buffer.from('body'), [new TypeError('a')], { cause: new Error('a') }],
+  text: [
+    undefined,
+    Buffer.from('body'),
+    [new TypeError('a')],
+    { cause: new Error('a') },
+    new URL('https://ann:secret@pay.example/charge?key=1'),
+  ],
   status: [
     new Response('', { status: 500 }),
     { status: 500, retry() {} },
@@ -65,8 +71,10 @@ test.each(Object.keys(reasons) as Reader[])(
 test.each([
   ['a redacted property', { card: 'SECRET' }, 'SECRET'],
   ['form data', { body: new URLSearchParams({ card: 'SECRET' }) }, 'SECRET'],
+  ['a URL', new URL('https://ann:SECRET@pay.example/?key=SECRET'), 'SECRET'],
+  ['a query', new URLSearchParams({ key: 'SECRET' }), 'SECRET'],
   ['binary data', { body: new Uint8Array([201, 202, 203]).buffer }, '201,202'],
   ['a stack', { cause: new Error('internal') }, 'to-test-rejections'],
-])('a generated test does not reveal %s within a rejection value', async (_, reason, hidden) => {
+])('a generated test does not reveal %s in a rejection value', async (_, reason, hidden) => {
   expect(await generateTest(reason, 'status')).not.toContain(hidden);
 });
