@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { assign, createMachine } from 'xstate';
+import { assign, createMachine, emit, fromPromise } from 'xstate';
 import { onBackEnds } from '../../../support/actors/on-back-ends.ts';
 
 /** Returns a context that is too deep to be stored once `card` is redacted. */
@@ -30,5 +30,30 @@ onBackEnds((backEnd) => {
     const histories = await Promise.all(['a', 'b', 'c'].map((id) => orders.history(id)));
     expect(histories.map(({ entries }) => entries.length)).toEqual([2, 1, 2]);
     expect(backEnd.logs).toContainEqual(expect.stringMatching(/Cannot record .* actor "b"/));
+  });
+
+  test('an emitted error is masked in the history, but not for watchers', async () => {
+    const src = fromPromise(() => Promise.reject(new Error('declined, X-Api-Key: 123')));
+    const actions = emit(({ event }: any) => ({ type: 'failed', error: event.error }));
+    const machine = createMachine({
+      id: 'order',
+      initial: 'open',
+      states: {
+        open: { on: { pay: 'paying' } },
+        paying: { invoke: { src, onError: { target: 'declined', actions: actions as never } } },
+        declined: { type: 'final' },
+      },
+    });
+    const orders = await backEnd.start({ default: machine, redact: ['x-api-key'] });
+    await orders.start('a');
+    const changes = orders.watch('a');
+    await changes.next();
+    await orders.send('a', { type: 'pay' });
+    const watched = [];
+    for await (const { emitted = [] } of changes) watched.push(...emitted);
+    expect(watched).toEqual([{ type: 'failed', error: 'declined, X-Api-Key: 123' }]);
+    expect((await orders.history('a')).entries.at(-1).emitted).toEqual([
+      { type: 'failed', error: 'declined, X-Api-Key: (hidden)' },
+    ]);
   });
 });

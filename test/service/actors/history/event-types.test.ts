@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
-import { createMachine, fromCallback, raise, sendTo } from 'xstate';
+import { createMachine, emit, fromCallback, raise, sendTo } from 'xstate';
 
 const hideType = (event: object) => Object.defineProperty(event, 'type', { value: 'pay' });
 
@@ -26,6 +26,11 @@ describe.each(Object.entries(events))('if the type of %s is not enumerable', (_,
     const src = fromCallback(({ sendBack }) => sendBack(create()));
     const entries = await getEntries({ invoke: { src } });
     expect(entries.at(-1)?.events).toEqual([shown]);
+  });
+
+  test('the history shows the type of an emitted event', async () => {
+    const [first] = await getEntries({ entry: emit(create) });
+    expect(first?.emitted).toEqual([expect.objectContaining(shown)]);
   });
 
   test('the history shows the type of an event that a callback sends to a child', async () => {
