@@ -1,6 +1,7 @@
-import { type AnyStateMachine, type AnyStateNode, pathToStateValue } from 'xstate';
-import { resolveStateTags } from '../system/states.ts';
+import type { AnyStateMachine, AnyStateNode } from 'xstate';
+import { listStatePaths } from '../../../node/statechart/state-value.ts';
 import type { ActorFilter } from './actor-filter.ts';
+import { definesState, getAllStates } from './state-names.ts';
 
 /**
  * A filter in a form that a database can evaluate without the machine. Every actor that matches the
@@ -8,7 +9,7 @@ import type { ActorFilter } from './actor-filter.ts';
  */
 export interface ActorConditions {
   status?: string | undefined;
-  /** The path of a state that must be active. */
+  /** The name of a state that must be active, split at its dots. Adjacent segments can belong to one key. */
   state?: readonly string[] | undefined;
   /** The states that have the tag. `choices` are the positions in `path` whose parent isn't parallel. */
   tagged?: { path: readonly string[]; choices: number[] }[] | undefined;
@@ -21,7 +22,11 @@ export function toActorConditions(machine: AnyStateMachine, filter: ActorFilter)
   // A backslash escapes a dot in a state name.
   const path = state === undefined || state.includes('\\') ? undefined : state.split('.');
   // A list must see every actor in an unknown state, to tell a removed state from a misspelled one.
-  if (path && !resolveStateTags(machine, pathToStateValue(path))) return { state: path };
+  if (state !== undefined && !definesState(machine, state)) {
+    const names = listStatePaths(getAllStates(machine.root));
+    // The beginning of a name with a dot can match too. See `createStateFilter`.
+    return names.some((name) => name.startsWith(`${state}.`)) ? {} : { state: path };
+  }
   return {
     status,
     state: path,

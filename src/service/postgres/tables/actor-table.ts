@@ -14,6 +14,9 @@ const PAGE_BYTES = 4_000_000;
 /** Time limit for finding one page. It is shorter than the time limit for a request. */
 const PAGE_TIMEOUT_MS = 8000;
 
+/** Each segment doubles the size of the condition, so the database doesn't filter by a state name that has more. */
+const MAX_STATE_SEGMENTS = 6;
+
 export type ActorPage = [id: string, actor: PersistedActor][];
 
 /** Reads actors by ID. The last member of each result is the size of the row's data. */
@@ -75,7 +78,10 @@ function buildFilter(
     const running = `${tables.schema}.wakeups WHERE machine = ANY (${bind(names)}) AND wake_at <= 0`;
     parts.push(`id IN (SELECT id FROM ${running})`);
   } else if (status !== undefined) parts.push(`status = ${bind(status)}`);
-  if (state) parts.push(hasKey(state, state.length - 1));
+  if (state && state.length <= MAX_STATE_SEGMENTS) {
+    const alternatives = listPossiblePaths(state).map((path) => hasKey(path, path.length - 1));
+    parts.push(`(${alternatives.join(' OR ')})`);
+  }
   if (tagged) {
     // A stored value can lack levels that a later version of the machine added.
     const alternatives = tagged.map(({ path, choices }) =>
@@ -91,6 +97,15 @@ function buildFilter(
     parts.push(`context @? ${bind(`lax $.**${steps} ? (${test})`)}`);
   }
   return parts.join(' AND ');
+}
+
+/** Returns the paths that the segments of a state name can stand for, because a key can contain dots. */
+function listPossiblePaths([first = '', ...rest]: readonly string[]): string[][] {
+  if (rest.length === 0) return [[first]];
+  return listPossiblePaths(rest).flatMap(([next, ...others]) => [
+    [first, next as string, ...others],
+    [`${first}.${next}`, ...others],
+  ]);
 }
 
 /** The actors of one shard by status and state. `seq` identifies the last write that the counts include. */
