@@ -142,6 +142,9 @@ export const scenarios: Record<string, Scenario> = {
       after: { 10: 'paid' },
     }),
   },
+  'a context with an undefined property': {
+    machine: createOrder({ entry: assign({ coupon: undefined }), always: 'paid' }),
+  },
   'a calendar timer': {
     machine: createMachine(
       {

@@ -53,15 +53,15 @@ test('generated tests pass, and run actions and callbacks but no real promise', 
   expect(output).toContain('calls: action,callback;');
 });
 
-test('a generated test does not call a promise that was added to the machine later', async () => {
-  const source = await generateTest(scenarios['a calendar timer'] as Scenario);
-  const output = runTests([[source, getMachine('an inline promise in a child machine')]]);
-  expect(output).toContain('# fail 1\n');
-  expect(output).toContain('calls: ;');
-});
-
-test('a generated test fails first if it cannot replace a promise', async () => {
-  const output = runTests([[await generateTest({ machine: frozen }), 'frozen']]);
+test('a generated test fails without calling a promise that is frozen or was added later', async () => {
+  const output = runTests([
+    [await generateTest({ machine: frozen }), 'frozen'],
+    [
+      await generateTest(scenarios['a calendar timer'] as Scenario),
+      getMachine('an inline promise'),
+    ],
+  ]);
   expect(output).toContain('Cannot replace the promise machine.config.states.paying.invoke.src');
+  expect(output).toContain('# fail 2\n');
   expect(output).toContain('calls: ;');
 });
