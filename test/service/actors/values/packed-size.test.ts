@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { checkPackedValues } from '../../../../src/service/actors/errors.ts';
-import { pack } from '../../../../src/service/actors/serialization.ts';
+import { pack, unpack } from '../../../../src/service/actors/serialization.ts';
 import { some } from '../../../support/runs.ts';
 
 const check = (packed: string) => () => checkPackedValues({ type: 'start', packed });
@@ -106,7 +106,7 @@ describe('a packed value', () => {
     ['a sparse array in an inline payload', '[["Error",{"message":1}],[-7,4000000000]]'],
     [
       '12 arrays that all refer to each other',
-      JSON.stringify(Array(12).fill([...Array(12).keys()])),
+      JSON.stringify(Array.from({ length: 12 }, () => [...Array(12).keys()])),
     ],
   ])('exceeds the limit with %s', (_, packed) => {
     expect(check(packed)).toThrow('exceeds a limit');
@@ -133,6 +133,12 @@ describe('a packed value', () => {
     ],
   ])('is invalid with %s', (_, packed) => {
     expect(check(packed)).toThrow('Invalid packed input');
+  });
+
+  test('cannot share the digits of its bigints', () => {
+    const packed = share(5000, ['9'.repeat(10_000)], () => [['BigInt', 1]]);
+    expect(check(packed)).not.toThrow();
+    expect(unpack(packed)[0]).toBe(1n);
   });
 
   test('is measured before it is decoded', () => {
