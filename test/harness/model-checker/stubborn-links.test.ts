@@ -5,12 +5,11 @@ import { some } from '../../support/runs.ts';
 import { abd } from './models/abd.ts';
 import { paxos } from './models/paxos.ts';
 import { createTransitionFunction, searchAll } from './models/search-all.ts';
+import { getNodeStates } from '../../../src/harness/model-checker/search/cluster-state.ts';
 
 /** Stubborn links with an injected bug: they never resend earlier replies. */
 class NoReplyLinks extends StubbornLinks {
-  override addAutomaticReplies(network: number): number {
-    return network;
-  }
+  override addAutomaticReplies(): void {}
 }
 
 const models: [string, AnyStateMachine, number][] = [
@@ -32,7 +31,7 @@ it.each(some(models, 1))(
     ) => {
       const search = searchAll(transitions, nodes, links, createIdleClients, stubbornLinks);
       return Array.from({ length: search.count }, (_, number) =>
-        search.read(number).subarray(0, nodes).join(),
+        getNodeStates(search.read(number)).join(),
       );
     };
     const found = listNodeStates('unordered');

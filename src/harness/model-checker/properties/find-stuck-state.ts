@@ -1,9 +1,10 @@
 import type { StateSearch } from '../search/state-search.ts';
+import type { ClusterState } from '../search/cluster-state.ts';
 
 interface StuckStateOptions {
   search: StateSearch;
   /** Returns whether a cluster state is stable, which means that no client or node is waiting. */
-  isSettled(cluster: Int32Array): boolean;
+  isSettled(cluster: ClusterState): boolean;
   /** Returns whether a state stabilizes when it continues without faults and without bounds. */
   settlesBeyond(state: number): Generator<void, boolean>;
 }
@@ -24,10 +25,9 @@ export function* findNearestStuckState({
   settlesBeyond,
 }: StuckStateOptions): Generator<void, number | undefined> {
   const { count, faultFreeTransitions } = search;
-  const readCluster = (state: number) => search.read(state).subarray(0, -1);
   const settled: number[] = [];
   for (let state = 0; state < count; state++) {
-    if (isSettled(readCluster(state))) settled.push(state);
+    if (isSettled(search.read(state))) settled.push(state);
     yield;
   }
   if (settled.length === count) return undefined;

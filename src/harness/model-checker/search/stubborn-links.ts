@@ -1,6 +1,7 @@
 import type { TransitionFunction } from '../model/transition-function.ts';
 import { changesNothing, type TraceStep } from '../model/node-transition.ts';
 import type { NetworkModel } from './network-model.ts';
+import { type ClusterState, getNetwork, getNodeStates, setNetwork } from './cluster-state.ts';
 
 /**
  * The reduction for stubborn links, which retransmit a message until it has an effect. If a
@@ -17,20 +18,18 @@ export class StubbornLinks {
     this.#networks = networks;
   }
 
-  /**
-   * Returns the network with all automatic replies added. `cluster` starts with the node state IDs.
-   */
-  addAutomaticReplies(network: number, cluster: Int32Array): number {
-    const waiting = this.#networks.copyMessages(network);
+  /** Adds all automatic replies to a state, in place. */
+  addAutomaticReplies(cluster: ClusterState): void {
+    const waiting = this.#networks.copyMessages(getNetwork(cluster));
     const hasReplies = this.#appendReplies(waiting, cluster).length > 0;
-    return hasReplies ? this.#networks.intern(waiting) : network;
+    if (hasReplies) setNetwork(cluster, this.#networks.intern(waiting));
   }
 
   /** Completes a trace by inserting the deliveries whose automatic replies the trace uses. */
-  completeTrace(steps: readonly TraceStep[], start: Int32Array): TraceStep[] {
+  completeTrace(steps: readonly TraceStep[], start: ClusterState): TraceStep[] {
     const behavior = this.#transitions;
-    const states = start.slice(0, -3);
-    const waiting = [...this.#networks.getMessages(start.at(-3) as number)];
+    const states = getNodeStates(start).slice();
+    const waiting = [...this.#networks.getMessages(getNetwork(start))];
     const deliveries: { event: number; replies?: number[] }[] = [];
     for (const { event, kind } of steps) {
       deliveries.push(...this.#appendReplies(waiting, states), { event });
@@ -56,10 +55,10 @@ export class StubbornLinks {
    * Converts events to trace steps. If a message is delivered more often than it was sent, marks an
    * earlier delivery as duplicated.
    */
-  #markDuplicates(events: readonly number[], start: Int32Array): TraceStep[] {
+  #markDuplicates(events: readonly number[], start: ClusterState): TraceStep[] {
     const behavior = this.#transitions;
-    const states = start.slice(0, -3);
-    const waiting = [...this.#networks.getMessages(start.at(-3) as number)];
+    const states = getNodeStates(start).slice();
+    const waiting = [...this.#networks.getMessages(getNetwork(start))];
     const steps = events.map((event): TraceStep => ({ event, kind: 'normal' }));
     for (const [index, { event }] of steps.entries()) {
       const position = waiting.indexOf(event);
