@@ -41,7 +41,7 @@ interface NetworksOptions {
    * stubborn links if the timer changed the node's state. This reduces the state space but can
    * cause spurious counterexamples.
    */
-  mergesMore?: boolean;
+  allowsLossyMerges?: boolean;
 }
 
 /**
@@ -59,7 +59,7 @@ export class NetworkModel {
   readonly #getMessageClass: (message: number) => number;
   readonly #expireReusedIds: NetworksOptions['expireReusedIds'];
   readonly #isBounded: () => boolean;
-  readonly #mergesMore: boolean;
+  readonly #allowsLossyMerges: boolean;
   readonly #networks = new TupleInterner();
   readonly #removeCache = new PairCache();
   readonly #addCache: Record<SendCause, PairCache> = {
@@ -70,14 +70,14 @@ export class NetworkModel {
   };
 
   constructor(options: NetworksOptions) {
-    const { links, sent, getLink, getMessageClass, isBounded, mergesMore = true } = options;
+    const { links, sent, getLink, getMessageClass, isBounded, allowsLossyMerges = true } = options;
     this.#links = links;
     this.#sent = sent;
     this.#getLink = getLink;
     this.#getMessageClass = getMessageClass ?? ((message) => message);
     this.#expireReusedIds = options.expireReusedIds;
     this.#isBounded = isBounded ?? (() => false);
-    this.#mergesMore = mergesMore;
+    this.#allowsLossyMerges = allowsLossyMerges;
     this.#networks.intern([]);
   }
 
@@ -205,8 +205,8 @@ export class NetworkModel {
         .length;
     const isStubborn = this.#links === 'stubborn';
     const isRepeated =
-      (cause === 'repeating timer' && (this.#mergesMore || this.#links !== 'ordered')) ||
-      (cause === 'timer' && this.#mergesMore && isStubborn);
+      (cause === 'repeating timer' && (this.#allowsLossyMerges || this.#links !== 'ordered')) ||
+      (cause === 'timer' && this.#allowsLossyMerges && isStubborn);
     const fresh = added.filter((message, position) => {
       const waiting = countEquivalent(before, message);
       const copies = countEquivalent(added.slice(0, position + 1), message);
