@@ -17,7 +17,7 @@ interface StatechartSvgProps {
   /** The transitions that the latest event triggered. */
   taken: readonly TakenTransition[];
   /** The transitions that earlier events triggered. */
-  way: readonly TakenTransition[];
+  earlier: readonly TakenTransition[];
   notes?: ChartNotes | undefined;
   /** Whether states are rendered as buttons. */
   isSelectable: boolean;
@@ -34,7 +34,7 @@ export function StatechartSvg({
   size,
   active,
   taken,
-  way,
+  earlier,
   notes = {},
   isSelectable,
 }: StatechartSvgProps) {
@@ -43,8 +43,9 @@ export function StatechartSvg({
   const html = useMemo(() => drawChart(layout), [layout]);
   const hasSize = size.width > 0 && size.height > 0;
   useLayoutEffect(() => {
-    if (drawing.current) applyHighlights(drawing.current, layout, active, { taken, passed: way });
-  }, [layout, hasSize, [...active].join(' '), taken, way.length]);
+    if (drawing.current)
+      applyHighlights(drawing.current, layout, active, { taken, passed: earlier });
+  }, [layout, hasSize, [...active].join(' '), taken, earlier.length]);
   useLayoutEffect(() => {
     if (drawing.current && isSelectable) makeStatesFocusable(drawing.current);
   }, [layout, hasSize, isSelectable]);

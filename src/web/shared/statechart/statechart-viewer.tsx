@@ -126,7 +126,7 @@ export function StatechartViewer({
           size={size}
           active={active}
           taken={taken}
-          way={earlierTransitions}
+          earlier={earlierTransitions}
           notes={notes}
           isSelectable={isChoosable}
         />

@@ -16,7 +16,7 @@ export function TransitionSummary({ from, to, transitions }: TransitionSummaryPr
   const changes = diffStateValues(from, to);
   return (
     <>
-      <ul class="way">
+      <ul class="state-changes">
         {changes.map(({ region, was: oldState, is: newState }) => (
           <li key={region}>
             {region && <span class="region">{region}</span>}
