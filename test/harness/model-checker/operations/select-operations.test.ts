@@ -1,0 +1,62 @@
+import { expect, it } from '@jest/globals';
+import { selectOperations } from '../../../../src/harness/model-checker/operations.ts';
+import { formatOperationText } from '../../../../src/harness/stepper/operation-text.ts';
+import { findWorkload } from '../../../../src/harness/workloads/find-workload.ts';
+import type { Workload } from '../../../../src/harness/workloads/workload.ts';
+import locks from '../../../examples/job-locks/workload.ts';
+
+const select = (workload: Workload, count: number, scripted?: string[]) =>
+  selectOperations(workload, 1, count, scripted)
+    .map((operation) => formatOperationText(workload, operation))
+    .join('; ');
+
+it.each([
+  ['lin-kv', 'write 0 3; read 0'],
+  ['txn-list-append', 'txn [["append",0,1]]; txn [["r",0,null]]'],
+  ['txn-rw-register', 'txn [["w",0,1]]; txn [["r",0,null]]'],
+  ['broadcast', 'broadcast 0; broadcast 1'],
+])('the default operations of %s are %s', (name, operations) => {
+  expect(select(findWorkload(name), 2)).toBe(operations);
+});
+
+it('lin-kv does not repeat a write of the script', () => {
+  expect(select(findWorkload('lin-kv'), 2, ['write 0 3'])).toBe('write 0 3; write 0 4; read 0');
+});
+
+/** Creates a custom workload with the operations `a` and `b`. */
+const createWorkload = (createSource: Workload['createSource'], name = 'custom'): Workload => {
+  const schemas = findWorkload('broadcast').operations['broadcast']!;
+  return { ...locks, name, operations: { a: schemas, b: schemas }, createSource };
+};
+
+it('each pass uses the next worker and the same random choices, but new counter values', () => {
+  const workload = createWorkload(({ random }) => {
+    const offset = random.index(1000);
+    let id = 0;
+    return { next: (worker) => ({ f: 'a', value: [worker, offset + random.index(1e6), id++] }) };
+  });
+  const values = selectOperations(workload, 1, 4).map(({ value }) => value as number[]);
+  const [first, second] = values.map(([, key]) => key);
+  expect(first).not.toBe(second);
+  expect(values).toEqual([
+    [0, first, 0],
+    [0, second, 1],
+    [1, first, 2],
+    [1, second, 3],
+  ]);
+});
+
+it('each pass uses the operation types that its worker generates', () => {
+  const next = (worker: number) => ({ f: worker === 0 ? 'a' : 'b', value: 1 });
+  expect(
+    select(
+      createWorkload(() => ({ next })),
+      4,
+    ),
+  ).toBe('a 1; a 1; b 1; b 1');
+});
+
+it('a custom workload named lin-kv uses its own operations', () => {
+  const workload = createWorkload(() => ({ next: () => ({ f: 'a', value: 1 }) }), 'lin-kv');
+  expect(select(workload, 3)).toBe('a 1; a 1; a 1');
+});
