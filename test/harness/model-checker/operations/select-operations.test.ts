@@ -4,6 +4,8 @@ import { formatOperationText } from '../../../../src/harness/stepper/operation-t
 import { findWorkload } from '../../../../src/harness/workloads/find-workload.ts';
 import type { Workload } from '../../../../src/harness/workloads/workload.ts';
 import locks from '../../../examples/job-locks/workload.ts';
+import { modelCheckMachine } from '../model-check-machine.ts';
+import { createServerNode, servers } from './servers.ts';
 
 const select = (workload: Workload, count: number, scripted?: string[]) =>
   selectOperations(workload, 1, count, scripted)
@@ -60,3 +62,20 @@ it('a custom workload named lin-kv uses its own operations', () => {
   const workload = createWorkload(() => ({ next: () => ({ f: 'a', value: 1 }) }), 'lin-kv');
   expect(select(workload, 3)).toBe('a 1; a 1; a 1');
 });
+
+it.each<[keyof typeof servers, number, string[]]>([
+  ['lin-kv', 0, []],
+  ['lin-kv', 2, ['no cas was sent, so its effect is unchecked']],
+  ['lin-kv', 3, ['no cas ever succeeded, so its effect is unchecked']],
+  ['lin-kv', 4, []],
+  ['broadcast', 1, []],
+  ['locks', 2, ['no release ever succeeded, so its effect is unchecked']],
+])(
+  '`checked` names the unchecked types of %s with %d operations',
+  async (name, operations, lines) => {
+    const server = servers[name];
+    const bounds = { nodeCount: 1, operations };
+    const { checks } = await modelCheckMachine(createServerNode(server), server.workload, bounds);
+    expect(checks.filter((check) => check.includes('unchecked'))).toEqual(lines);
+  },
+);
