@@ -8,7 +8,8 @@ import { MissingTargetError } from '../stepper/base-stepper.ts';
 import { withNewClients } from '../stepper/step.ts';
 import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
 import { awaitTurns, type Turns } from '../stepper/turns.ts';
-import { collectInvariantViolations, completeScenario, summarizeFinding } from './ending.ts';
+import { collectInvariantViolations, completeScenario } from './ending.ts';
+import { summarizeFinding } from './findings.ts';
 
 const MUST_AWAIT = 'the node uses promises, so the result must be awaited: await play(…)';
 
