@@ -36,10 +36,11 @@ export function* predictFailure(
   return { text: describePrediction(ending), since: bad };
 }
 
-function describePrediction({ findings, asked }: ScenarioEnding): string {
+function describePrediction({ findings, asked, isIntermittent }: ScenarioEnding): string {
   const clauses = findings.flatMap((finding) => {
     const { type, name, problem, sentence = problem, evidence } = finding;
-    if (type === 'lost' || type === 'hidden') return describeMissingValues(finding, asked);
+    if ((type === 'lost' || type === 'hidden') && !isIntermittent)
+      return describeMissingValues(finding, asked);
     if (type === 'stopped')
       return `${formatWordList(evidence.map(({ value }) => String(value)))} will stop`;
     return type === 'deadlock' ? `the run will end in a ${name}` : `the run will fail: ${sentence}`;
