@@ -14,6 +14,8 @@ export interface PlayerBundleInput {
   options: Record<string, unknown> | undefined;
   /** A built-in workload name, or the absolute path of a workload module. */
   workload: string | { file: string };
+  /** The workload's settings that differ from their defaults. */
+  settings?: Record<string, unknown> | undefined;
   /**
    * Diagrams of the node's machine and its child machines, by machine ID. `undefined` for an
    * executable.

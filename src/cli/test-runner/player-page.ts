@@ -44,8 +44,18 @@ export async function buildPlayerPage(
   name = playedNodes[0] as string,
 ): Promise<string> {
   const savedRun = run === undefined ? undefined : readRunFile(run);
+  const models = savedRun?.options.settings['consistencyModels'];
+  const settings = models ? ['--consistency-models', String(models)] : [];
   const node = savedRun
-    ? ['-w', savedRun.options.workload, '--bin', savedRun.node.bin, '--', ...savedRun.node.args]
+    ? [
+        '-w',
+        savedRun.options.workload,
+        ...settings,
+        '--bin',
+        savedRun.node.bin,
+        '--',
+        ...savedRun.node.args,
+      ]
     : ['-w', nodes.get(name) as string, '--bin', getExamplePath(name)];
   const folder = await mkdtemp(join(tmpdir(), 'play-'));
   const file = join(folder, 'page.html');

@@ -1,6 +1,7 @@
 import { getOptionDefaults, getModuleNode, type NodeModule } from '../../node/api/define-node.ts';
 import { builtInWorkloads } from '../workloads/built-in.ts';
 import { defineWorkload, type WorkloadDefinition } from '../workloads/define-workload.ts';
+import { type Settings, withSettings } from '../workloads/generators/settings.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import type { ScenarioTarget } from '../stepper/stepper.ts';
@@ -10,12 +11,14 @@ import { createMachineTarget } from '../stepper/machine-target.ts';
  * Creates a scenario target from a node module and a workload.
  *
  * @param options The node's options that differ from their defaults.
+ * @param settings The workload's settings that differ from their defaults.
  * @throws UsageError if the module's default export isn't a node
  */
 export function createScenarioTarget(
   module: NodeModule,
   workload: string | WorkloadDefinition,
   options: Record<string, unknown> = {},
+  settings?: Settings,
 ): ScenarioTarget {
   const node = getModuleNode(module);
   if (!node)
@@ -24,7 +27,7 @@ export function createScenarioTarget(
     );
   return createMachineTarget(
     node.create({ ...getOptionDefaults(node.options), ...options }),
-    resolvePlayerWorkload(workload),
+    withSettings(resolvePlayerWorkload(workload), settings),
   );
 }
 
