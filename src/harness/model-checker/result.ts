@@ -65,8 +65,6 @@ export interface ModelCheckResult extends SearchProgress {
   counter?: string | undefined;
   /** Describes the violation. `choices` holds the counterexample as scenario steps. */
   problem?: string;
-  /** A sentence that describes the violation, if `problem` is only the type of a finding. */
-  explanation?: string | undefined;
   choices?: readonly string[];
   /**
    * The length of the counterexample in model checker steps, which can differ from the length of

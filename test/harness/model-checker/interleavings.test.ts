@@ -95,7 +95,7 @@ it('verify delivers a message early, in a state that ignores it', async () => {
     states: { closed: { on: { open: 'open' } }, open: { on: { tell: { actions: 'keep' } } } },
     on: { read, add: { actions: ['keep', 'open', 'tell', 'reply'] } },
   };
-  expect(await findViolation(closed, 'g-set', {})).toBe('lost 0, after 2');
+  expect(await findViolation(closed, 'g-set', {})).toMatch(/: 0 \(lost\), after 2$/);
   expect(await findViolation(closed, 'g-set', { links: 'ordered' })).toBe('complete');
 });
 
@@ -109,7 +109,7 @@ it('verify delivers an ignored message to unblock the next one on an ordered lin
     on: { read, tell: { target: '.late', actions: 'keep' } },
   };
   const bounds = { operations: 2, links: 'ordered' } as const;
-  expect(await findViolation(ignoring, 'g-set', bounds)).toBe('lost 1, after 4');
+  expect(await findViolation(ignoring, 'g-set', bounds)).toBe('A value was lost: 1, after 4');
 });
 
 it('verify delivers every copy of identical messages', async () => {
@@ -124,7 +124,7 @@ it('verify delivers every copy of identical messages', async () => {
       tell: { actions: ['keep', 'count'] },
     },
   };
-  expect(await findViolation(twice, 'g-set', {})).toMatch(/^lost 0/);
+  expect(await findViolation(twice, 'g-set', {})).toMatch(/: 0 \(lost\)/);
 });
 
 it('verify advances the clock for a node that calls Date.now()', async () => {
@@ -139,7 +139,7 @@ it('verify advances the clock for a node that calls Date.now()', async () => {
     },
   };
   expect(await findViolation(expiring, 'g-set', { nodeCount: 1, timers: 1 })).toBe(
-    'lost 0, after 2',
+    'A value was lost: 0, after 2',
   );
 });
 

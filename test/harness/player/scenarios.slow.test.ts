@@ -163,7 +163,7 @@ describe('gossip scenarios', () => {
   const cases: [node: string, name: string, values: number[][], lost: string[]][] = [
     ['simple-gossip', '1-a-value-reaches-all-nodes', [[7], [7], [7], [7], [7]], []],
     ['simple-gossip', '2-a-value-is-lost-and-repaired', [[7], [7], [7]], []],
-    ['simple-gossip', '3-a-value-is-lost-for-good', [[], [], []], ['lost 7']],
+    ['simple-gossip', '3-a-value-is-lost-for-good', [[], [], []], ['A value was lost: 7']],
     ['broadcast', '1-a-value-reaches-all-nodes', [[7], [7], [7], [7], [7]], []],
     ['broadcast', '2-a-value-is-lost-and-repaired', [[7], [7], [7]], []],
   ];
@@ -189,7 +189,7 @@ describe('scenario exercises', () => {
 
   it('the lost value exercise starts before the broadcast and loses the value', async () => {
     const { begun, lost } = await playExercise('simple-gossip', '3-a-value-is-lost-for-good');
-    expect([begun.choice, lost]).toEqual(['start 3 line', ['lost 7']]);
+    expect([begun.choice, lost]).toEqual(['start 3 line', ['A value was lost: 7']]);
   });
 
   it('the split vote exercise starts before the votes and splits them', async () => {
@@ -241,7 +241,7 @@ describe('scenarios of the other example nodes', () => {
     const { last, lost } = await play('txn-rw-register', '1-two-write-the-same-register');
     expect(last.nodes.map(({ note }) => note)).toEqual(['has 1=7, 2=9', 'has 1=7, 2=9']);
     // A totally available system cannot provide strict serializability.
-    expect(lost).toEqual(['G-single-realtime']);
+    expect(lost).toEqual([expect.stringContaining('(G-single-realtime)')]);
   });
 
   it('a kafka follower returns a stale poll and then catches up', async () => {
@@ -261,6 +261,6 @@ describe('delta-gossip scenario', () => {
   it('permanently loses a value that a node acknowledged and then forgot', async () => {
     const { last, lost } = await play('delta-gossip', '1-an-acknowledged-value-is-forgotten');
     expect(last.nodes.map(({ values }) => values)).toEqual([[7], []]);
-    expect(lost).toEqual(['lost 7']);
+    expect(lost).toEqual(['A value was missing on some nodes: 7 (lost)']);
   });
 });

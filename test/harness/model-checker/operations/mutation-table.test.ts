@@ -18,5 +18,6 @@ describe.each(Object.entries<Server>(servers))('the operations of %s', (_, serve
     const { end, problem } = await check(count, bug);
     expect(end).toBe('problem');
     expect(problem).not.toMatch(/malformed|stops/);
+    expect(problem).toMatch(/(\S+ ){4}/); // A sentence, not just the type of a finding.
   });
 });

@@ -14,5 +14,5 @@ it('play replays a scenario on a built node', async () => {
   const run = { node, workload: 'broadcast' };
   const choices = 'start 2\nask n0 broadcast 7';
   expect(await play({ ...run, choices })).toEqual([]);
-  expect(await play({ ...run, choices: `${choices}\nkill n0` })).toEqual(['lost 7']);
+  expect(await play({ ...run, choices: `${choices}\nkill n0` })).toEqual(['A value was lost: 7']);
 });

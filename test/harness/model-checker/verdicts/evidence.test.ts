@@ -96,10 +96,8 @@ it('a goal is not reached while settled returns undefined', async () => {
 
 it('verify explains a violation that has only a type', async () => {
   const node = createMachine({ on: { echo: { actions: reply(() => new RpcError(11, 'no')) } } });
-  expect(await modelCheckMachine(node, 'echo', oneRequest)).toMatchObject({
-    problem: 'refused',
-    explanation: 'A node replied with an error.',
-  });
+  const { problem } = await modelCheckMachine(node, 'echo', oneRequest);
+  expect(problem).toBe('A node replied with an error (refused)');
 });
 
 it('verify returns UNKNOWN for a waiting node whose state never repeats', async () => {
