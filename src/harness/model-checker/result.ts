@@ -65,6 +65,8 @@ export interface ModelCheckResult extends SearchProgress {
   counter?: string | undefined;
   /** Describes the violation. `choices` holds the counterexample as scenario steps. */
   problem?: string;
+  /** Helps to interpret the violation, for example by naming a weaker model that allows it. */
+  hint?: string | undefined;
   choices?: readonly string[];
   /**
    * The length of the counterexample in model checker steps, which can differ from the length of

@@ -8,8 +8,8 @@ import { MissingTargetError } from '../stepper/base-stepper.ts';
 import { withNewClients } from '../stepper/step.ts';
 import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
 import { awaitTurns, type Turns } from '../stepper/turns.ts';
-import { collectInvariantViolations, completeScenario } from './ending.ts';
-import { summarizeFinding } from './findings.ts';
+import { collectInvariantViolations, completeScenario, getHint } from './ending.ts';
+import { appendHint, summarizeFinding } from './findings.ts';
 
 const MUST_AWAIT = 'the node uses promises, so the result must be awaited: await play(…)';
 
@@ -37,13 +37,17 @@ export function checkScenario(
   function* findViolations(): Turns<string[]> {
     const choices = skipMissing ? yield* selectPossibleSteps(subject, steps) : steps;
     const violations = yield* collectInvariantViolations(subject, choices);
-    const { findings, replyFindings } = yield* completeScenario(subject, choices);
+    const ending = yield* completeScenario(subject, choices);
+    const { findings, replyFindings } = ending;
     const isExcused =
       findings[0]?.type === 'endless wait' &&
       canSettle?.(choices) &&
       (yield* waitsWithNewClients(subject, choices));
     const all = [...violations, ...(isExcused ? replyFindings : findings)];
-    return [...new Set(all.map(summarizeFinding))];
+    const texts = all.map((finding) =>
+      appendHint(summarizeFinding(finding), getHint(subject, ending, finding)),
+    );
+    return [...new Set(texts)];
   }
   const found = runUntilPromise(findViolations());
   let awaited: Promise<string[]> | undefined;

@@ -4,7 +4,8 @@ import type { Finding } from '../checkers/finding.ts';
 import type { ClientNodeNames } from '../checkers/checker.ts';
 import { formatWordList } from '../utils/format.ts';
 import type { ScenarioTarget } from '../stepper/stepper.ts';
-import { type ScenarioEnding, completeScenario } from './ending.ts';
+import { type ScenarioEnding, completeScenario, getHint } from './ending.ts';
+import { appendHint } from './findings.ts';
 
 /** A failure that will occur even if no further faults are injected. */
 export interface FailurePrediction {
@@ -33,7 +34,8 @@ export function* predictFailure(
     if (prefixEnding.findings.length === 0) good = middle;
     else bad = middle;
   }
-  return { text: describePrediction(ending), since: bad };
+  const hint = getHint(subject, ending, ending.findings[0]!);
+  return { text: appendHint(describePrediction(ending), hint), since: bad };
 }
 
 function describePrediction({ findings, asked, isIntermittent }: ScenarioEnding): string {
@@ -43,7 +45,9 @@ function describePrediction({ findings, asked, isIntermittent }: ScenarioEnding)
       return describeMissingValues(finding, asked);
     if (type === 'stopped')
       return `${formatWordList(evidence.map(({ value }) => String(value)))} will stop`;
-    return type === 'deadlock' ? `the run will end in a ${name}` : `the run will fail: ${sentence}`;
+    return type === 'deadlock'
+      ? `the run will end in a ${name}`
+      : `the run will fail: ${sentence.replace(/\.$/, '')}`;
   });
   return `Even without further faults, ${clauses.join('; ')}`;
 }

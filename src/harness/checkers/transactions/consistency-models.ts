@@ -86,6 +86,16 @@ const MODELS: Record<string, ConsistencyModel> = {
   'session-serializable': {},
 };
 
+/** The best-known isolation levels, strongest first. Messages prefer these to the others. */
+export const WELL_KNOWN_MODELS = [
+  'strong-serializable',
+  'serializable',
+  'snapshot-isolation',
+  'repeatable-read',
+  'read-committed',
+  'read-uncommitted',
+];
+
 const CANONICAL_NAMES = new Map<string, string>(
   Object.entries(MODELS).flatMap(([model, { aliases = [] }]) =>
     [model, ...aliases].map((name): [string, string] => [name, model]),

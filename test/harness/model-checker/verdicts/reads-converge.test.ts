@@ -59,10 +59,11 @@ it.each([
   ],
 ])('a counter that forgets the other count whenever %s is INVALID', async (_, config) => {
   const node = createCounter(config);
-  const { problem, choices = [] } = await modelCheckMachine(node, 'g-counter', bounds);
+  const { problem, hint, choices = [] } = await modelCheckMachine(node, 'g-counter', bounds);
   expect(problem).toContain('wrong sum');
+  expect(hint).toContain('pass at other times');
   const regressionTest = { workload: 'g-counter', choices: choices.join('\n'), skipMissing: true };
-  expect(play({ ...regressionTest, node })).toEqual([problem]);
+  expect(play({ ...regressionTest, node })).toEqual([`${problem}. ${hint}`]);
   expect(play({ ...regressionTest, node: createCounter(every(300, send('poll'))) })).toEqual([]);
   // The printed steps must send the reads before the counts arrive.
   const ending = getStepsToViolation(createScenarioTarget({ default: node }, 'g-counter'), choices);
