@@ -53,6 +53,8 @@ export interface ModelCheckResult extends SearchProgress {
   reductions: readonly string[];
   /** Describes each check that ran. */
   checks: readonly string[];
+  /** Describes likely mistakes that don't affect the verdict. */
+  warnings: readonly string[];
   /** Describes the missing evidence if `end` is `doubtful`. */
   doubt?: string;
   /** Whether nodes read the clock, so that the time is part of their state. */
