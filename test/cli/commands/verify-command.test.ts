@@ -1,8 +1,9 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
 import { createCommandLine } from '../../support/processes/command-line.ts';
 
-const { run } = createCommandLine();
+const { folder, run } = createCommandLine();
 const raft = join(import.meta.dirname, '../../../bin/lin-kv');
 
 it.each([
@@ -21,3 +22,20 @@ it.each([
     expect(status).not.toBe(0);
   },
 );
+
+const registers = `-w txn-rw-register --bin ${join(import.meta.dirname, '../../../bin/txn-rw-register')}`;
+
+it('verify passes its consistency models to the replay command and the regression test', async () => {
+  const bounds = '--node-count 2 --timers 0 --operations 4 --consistency-models serializable';
+  const { stdout, status } = await run(`verify ${registers} ${bounds}`);
+  expect(status).toBe(1);
+  expect(stdout).toMatch(/hint .* --consistency-models read-committed/);
+  expect(stdout).toMatch(/ play .* --consistency-models serializable\n/);
+  expect(readFileSync(join(folder, 'store/wrong.test.ts'), 'utf8')).toContain('["serializable"]');
+});
+
+it.each(['verify', 'play'])('%s rejects --consistency-models for lin-kv', async (command) => {
+  const flags = `-w lin-kv --bin ${raft} --consistency-models serializable`;
+  const { stderr, status } = await run(`${command} ${flags}`);
+  expect([status, stderr]).toEqual([254, expect.stringContaining('is for txn-list-append')]);
+});

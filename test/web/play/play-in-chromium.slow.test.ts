@@ -27,9 +27,9 @@ describeInChromium('the player in Chromium', () => {
     await opened.goto(url);
     return opened;
   };
-  const build = async (node: string, workload: string) => {
+  const build = async (node: string, workload: string, ...flags: string[]) => {
     const [file, bin] = [join(lab.folder, `${node}.html`), join(machines, node, `${node}.ts`)];
-    const { stderr } = await lab.run(['play', '-w', workload, '--bin', bin, '-o', file]);
+    const { stderr } = await lab.run(['play', '-w', workload, '--bin', bin, '-o', file, ...flags]);
     expect(stderr).toBe('');
     return pathToFileURL(file).href;
   };
@@ -95,6 +95,24 @@ describeInChromium('the player in Chromium', () => {
       },
     });
     await expect(runGeneratedTest(text, buggyNode)).rejects.toThrow('lost');
+  });
+
+  it('predicts failures with the given consistency models', async () => {
+    const name = 'txn-rw-register';
+    const other = await open(await build(name, name, '--consistency-models', 'serializable'));
+    await other.getByLabel('Start a scenario').selectOption({ label: '3 nodes' });
+    for (const [node, value] of [
+      ['n0', 1],
+      ['n1', 2],
+    ]) {
+      await other.getByLabel('Type a step').fill(`ask ${node} txn [["r",0,null],["w",0,${value}]]`);
+      await other.keyboard.press('Enter');
+      await other.getByRole('status').getByText(`to ${node}:`).waitFor();
+    }
+    const prediction = other.getByRole('alert').getByText('--consistency-models read-committed');
+    // Under the default model, the prediction would also report a stale read.
+    expect(await prediction.textContent()).not.toContain('Stale read');
+    await other.close();
   });
 
   it('explains why a step is invalid', async () => {
