@@ -155,8 +155,10 @@ describeOnNats('in a Raft cluster', () => {
     await eventually(async () => expect(startedOn).toHaveLength(1));
     const leader = services[nodes.indexOf(startedOn[0]!)];
     // This request stays pending until another node has restarted the promise.
-    const authorize = () =>
-      eventually(async () => expect(startedOn).toHaveLength(2)).then(() => true);
+    const authorize = async () => {
+      await eventually(async () => expect(startedOn).toHaveLength(2));
+      return true;
+    };
     const response = leader.fetch(new Request('http://localhost/job/a'), authorize);
     await leader.close();
     expect((await response).status).toBe(200);
