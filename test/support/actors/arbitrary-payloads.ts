@@ -48,6 +48,12 @@ const kinds: Record<string, (builder: Builder) => unknown> = {
   sharedBigInt: ({ share, size }) => [share('bigint', () => ['BigInt', '9'.repeat(size)])],
   sharedDigits: (builder) => ['BigInt', shareDigits(builder)],
   sharedUrl: ({ share, size }) => [share('url', () => ['URL', `http://a/${'é'.repeat(size)}`])],
+  sharedQuery: ({ share, size }) => [
+    share('query', () => ['URLSearchParams', `k=${'x'.repeat(size)}`]),
+  ],
+  sharedQueryObject: ({ share, size }) => [
+    share('query', () => ['URLSearchParams', { k: 'x'.repeat(size) }]),
+  ],
   boxedText: (builder) => ['Object', shareText(builder)],
   boxedBigInt: ({ share, size }) => ['Object', share('bigint', () => ['BigInt', '9'.repeat(size)])],
   view: (builder) => ['Uint8Array', shareBuffer(builder)],

@@ -90,14 +90,15 @@ export class ShapeReader {
         return { type, repeatSize: SLOT_SIZE * primitive.length, source: this.read(primitive) };
       }
       case 'BigInt': {
-        const hexLength = Math.floor((String(list[1]).length - 1) * HEX_DIGITS_PER_DIGIT) + 1;
+        const digits = String(typeof list[1] === 'number' ? BigInt(list[1]) : list[1]);
+        const hexLength = Math.floor((digits.length - 1) * HEX_DIGITS_PER_DIGIT) + 1;
         return { type, repeatSize: getSizeBeyondSlot(hexLength) };
       }
       case 'RegExp':
         return { type, repeatSize: SLOT_SIZE + `/${list[1]}/${list[2] ?? ''}`.length, members: [] };
       case 'URL':
       case 'URLSearchParams':
-        return describeUrl(type, String(list[1]));
+        return describeUrl(type, list[1]);
       default:
         return VIEW_TYPE.test(type)
           ? this.#describeView(type, list)
@@ -166,12 +167,12 @@ const describeObject = (type: string, members: Property[]): Shape => ({
 });
 
 /** Parsing can make a URL several times as long. It is slow, so only a URL that repeats is parsed. */
-function describeUrl(type: 'URL' | 'URLSearchParams', text: string): Shape {
+function describeUrl(type: 'URL' | 'URLSearchParams', init: unknown): Shape {
   let length: number | undefined;
   return {
     type,
     get repeatSize() {
-      return SLOT_SIZE + (length ??= String(new globalThis[type](text)).length);
+      return SLOT_SIZE + (length ??= String(new globalThis[type](init as string)).length);
     },
     members: [],
   };
