@@ -74,7 +74,8 @@ function* listRunning(
 export const REPLAY_SOURCE = `/** Settles like the next recorded run of the same promise. Without a recorded result, it stays pending. */
 const replay = fromPromise<any, any>(async ({ self }: any) => {
   const runs = results.filter(({ src }) => src === (typeof self.src === 'string' ? self.src : undefined));
-  const run = runs.find(({ id }) => id === self.id) ?? runs[0];
+  const sameId = runs.filter(({ id }) => id === self.id);
+  const run = sameId.find(({ parentId }) => parentId === self._parent.id) ?? sameId[0] ?? runs[0];
   if (run) results.splice(results.indexOf(run), 1);
   if (run?.ms === undefined) return new Promise(() => {});
   await new Promise((resolve) => setTimeout(resolve, run.ms));
