@@ -99,7 +99,8 @@ function isPromiseActor(logic: any): boolean {
   if (String(logic.start) === String(replay.start)) return true;
   try {
     const event = { type: 'xstate.promise.resolve' };
-    return logic.transition({ status: 'active' }, event, { self: {} }).status === 'done';
+    const scope = new Proxy({ self: {} }, { get: (known, name) => Reflect.get(known, name) ?? (() => {}) });
+    return logic.transition({ status: 'active' }, event, scope).status === 'done';
   } catch {
     return false;
   }
