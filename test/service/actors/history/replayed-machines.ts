@@ -43,7 +43,7 @@ const createChild = (src: unknown, actors = {}) =>
   } as never);
 
 const awaitSpawned = { 'xstate.done.actor.*': { target: 'paid', actions: store } };
-const [shared, wrapped] = [createCharge(), createCharge()];
+const [shared, wrapped, traced] = [createCharge(), createCharge(), createCharge()];
 const pending = fromPromise(() => (calls.push('promise'), new Promise(() => {})));
 
 export interface Scenario {
@@ -78,6 +78,55 @@ export const scenarios: Record<string, Scenario> = {
     machine: createOrder(
       invoke({ ...wrapped, start: (...args: [any, any]) => wrapped.start?.(...args) }),
     ),
+  },
+  'a promise with a wrapper that uses its scope': {
+    machine: createOrder(
+      invoke({
+        ...traced,
+        start: (...args: [any, any]) => traced.start?.(...args),
+        transition: (snapshot: any, event: any, scope: any) => {
+          scope.logger(event.type);
+          return traced.transition(snapshot, event, scope);
+        },
+      }),
+    ),
+  },
+  'child machines whose numeric IDs are not in ascending order': {
+    machine: createOrder(
+      {
+        entry: [70, 30].map((input) => spawnChild('item', { id: `${input}`, input })),
+        on: {
+          'xstate.done.actor.30': { actions: store },
+          'xstate.done.actor.70': { target: 'paid', actions: store },
+        },
+      },
+      {
+        item: createMachine({
+          context: ({ input }) => ({ input }),
+          invoke: {
+            src: createCharge(),
+            input: ({ context }) => context['input'],
+            onDone: '.done',
+          },
+          initial: 'pricing',
+          states: { pricing: {}, done: { type: 'final' } },
+          output: ({ context }) => context['input'],
+        }),
+      },
+    ),
+  },
+  'many rounds of an event and a timer before a deadline': {
+    machine: createMachine({
+      id: 'order',
+      initial: 'ready',
+      after: { 5000: '.expired' },
+      states: { ready: { on: { pay: 'busy' } }, busy: { after: { 1: 'ready' } }, expired: {} },
+    }),
+    run: async (orders) => {
+      for (const end = Date.now() + 1000; Date.now() < end; await orders.send('1', { type: 'pay' }))
+        await orders.waitFor('1', 'ready');
+      await orders.waitFor('1', 'ready');
+    },
   },
   'a promise that is still running': {
     machine: createOrder(invoke('pending'), { pending }),

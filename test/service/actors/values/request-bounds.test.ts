@@ -25,7 +25,9 @@ function measureDecoded(root: unknown, max: number): number {
   let length = 0;
   const visit = (value: any): void => {
     if (++length > max || ancestors.has(value)) return;
-    const isText = [String, BigInt, URL, Date].some((type) => Object(value) instanceof type);
+    const isText = [String, BigInt, URL, URLSearchParams, Date].some(
+      (type) => Object(value) instanceof type,
+    );
     if (isText) {
       const key = value.valueOf();
       if (!lengths.has(key)) lengths.set(key, JSON.stringify(String(value)).length);
