@@ -31,21 +31,15 @@ const createWorkload = (createSource: Workload['createSource'], name = 'custom')
   return { ...locks, name, operations: { a: schemas, b: schemas }, createSource };
 };
 
-it('each pass uses the next worker and the same random choices, but new counter values', () => {
-  const workload = createWorkload(({ random }) => {
-    const offset = random.index(1000);
-    let id = 0;
-    return { next: (worker) => ({ f: 'a', value: [worker, offset + random.index(1e6), id++] }) };
-  });
-  const values = selectOperations(workload, 1, 4).map(({ value }) => value as number[]);
-  const [first, second] = values.map(([, key]) => key);
-  expect(first).not.toBe(second);
-  expect(values).toEqual([
-    [0, first, 0],
-    [0, second, 1],
-    [1, first, 2],
-    [1, second, 3],
-  ]);
+it('the second pass uses the next worker and the same key, but repeats no random ID', () => {
+  const workload = createWorkload(({ random }) => ({
+    next: (worker) => ({ f: 'a', value: [worker, random.index(5), random.index(1e12)] }),
+  }));
+  const values = selectOperations(workload, 1, 8).map(({ value }) => value as number[]);
+  expect(values.map(([worker]) => worker)).toEqual([0, 0, 1, 1, 0, 0, 1, 1]);
+  expect(values[2]![1]).toBe(values[0]![1]);
+  expect(new Set(values.map(([, key]) => key)).size).toBeGreaterThan(2);
+  expect(new Set(values.map(([, , id]) => id)).size).toBe(8);
 });
 
 it('each pass uses the operation types that its worker generates', () => {
