@@ -67,6 +67,8 @@ export interface ModelCheckResult extends SearchProgress {
   counter?: string | undefined;
   /** Describes the violation. `choices` holds the counterexample as scenario steps. */
   problem?: string;
+  /** Whether the violation is a wait that doesn't end. */
+  isWait?: boolean;
   /** Helps to interpret the violation, for example by naming a weaker model that allows it. */
   hint?: string | undefined;
   choices?: readonly string[];

@@ -1,4 +1,6 @@
 import { expect, it } from '@jest/globals';
+import { defineProtocol, reply, request, RpcError, Type } from 'maelstate';
+import { setup } from 'xstate';
 import { selectOperations } from '../../../../src/harness/model-checker/operations.ts';
 import { formatOperationText } from '../../../../src/harness/stepper/operation-text.ts';
 import { findWorkload } from '../../../../src/harness/workloads/find-workload.ts';
@@ -40,6 +42,29 @@ it('the second pass uses the next worker and the same key, but repeats no random
   expect(values[2]![1]).toBe(values[0]![1]);
   expect(new Set(values.map(([, key]) => key)).size).toBeGreaterThan(2);
   expect(new Set(values.map(([, , id]) => id)).size).toBe(8);
+});
+
+it('a wait for another worker is only a warning, but a wait of one worker is a violation', async () => {
+  const lock = { lock: Type.String(), owner: Type.String() };
+  const check = (isBlocked: (owner: string) => boolean) => {
+    const acquire = [
+      { guard: ({ event }: any) => isBlocked(event.body.owner), actions: () => {} },
+      { actions: reply() },
+    ];
+    const node = setup({
+      schemas: defineProtocol({ acquire: request(lock), release: request(lock) }),
+    }).createMachine({
+      on: { acquire, release: { actions: reply(() => new RpcError('precondition-failed', 'no')) } },
+    } as never);
+    return modelCheckMachine(node, locks, { nodeCount: 1, operations: 3 });
+  };
+  const { end, warnings, operations } = await check((owner) => owner !== 'worker 0');
+  expect([end, warnings.length, operations.join().includes('worker 1')]).toEqual([
+    'complete',
+    1,
+    false,
+  ]);
+  expect(await check(() => true)).toMatchObject({ end: 'problem' });
 });
 
 it('each pass uses the operation types that its worker generates', () => {
