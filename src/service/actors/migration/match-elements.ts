@@ -54,7 +54,7 @@ function addMatches(
   change: MachineChange,
   skips: string[],
 ): void {
-  const { old, next, oldPrefix, nextPrefix, way } = change;
+  const { old, next, oldPrefix, nextPrefix, renames } = change;
   const oldElements = getStateOutline(old, from)?.[kind] ?? [];
   const newElements = (to && getStateOutline(next, to)?.[kind]) ?? [];
   const formatName = (prefix: string, path: StateKeyPath, alias: string) =>
@@ -69,8 +69,8 @@ function addMatches(
     // Check for an explicit entry in `renamed`.
     for (const alias of getElementAliases(part, oldElements)) {
       const before = formatName(oldPrefix, from, alias);
-      const name = way.follow(before);
-      if (name === formatName(nextPrefix, to, alias) && !way.mentions(before)) continue;
+      const name = renames.follow(before);
+      if (name === formatName(nextPrefix, to, alias) && !renames.mentions(before)) continue;
       const found = name === null ? undefined : findStateElement(change, kind, name);
       if (name !== null && !found) continue;
       matches.set(id, found ? createMatch(kind, part, found, from, change) : null);
@@ -182,9 +182,9 @@ const getInvokedMachine = ({ actors = {} }: MachineOutline, { src, machine }: St
 
 /** Returns a copy of an element with its source and targets renamed for the next version. */
 function withNewNames(part: StateElement, change: MachineChange): StateElement {
-  const { oldPrefix, nextPrefix, way } = change;
+  const { oldPrefix, nextPrefix, renames } = change;
   const { src, does } = part;
-  const source = src === undefined ? undefined : way.follow(`${oldPrefix}actors.${src}`);
+  const source = src === undefined ? undefined : renames.follow(`${oldPrefix}actors.${src}`);
   const start = `${nextPrefix}actors.`;
   return {
     ...part,

@@ -138,10 +138,10 @@ function migrateUnlistedTimer(
 ): ElementMatch | MigrationMismatchError | null | undefined {
   const [, delay, state] = /^xstate\.after\.([^.]*)\.(.*)$/.exec(id) ?? [];
   if (delay === undefined || state === undefined) return undefined;
-  const { old, next, oldPrefix, way } = change;
+  const { old, next, oldPrefix, renames } = change;
   const path = state.startsWith(`${old.id}.`) ? state.slice(old.id.length + 1) : state;
   const name = `${oldPrefix}${path}.after.${delay}`;
-  const newName = way.mentions(name) ? way.follow(name) : undefined;
+  const newName = renames.mentions(name) ? renames.follow(name) : undefined;
   if (newName === null) return null;
   const match = newName === undefined ? undefined : findStateElement(change, 'after', newName);
   if (!match)
@@ -171,7 +171,7 @@ function matchSpawnedChild(
   { src }: Child,
   change: MachineChange,
 ): ElementMatch | MigrationMismatchError | null {
-  const { old, next, oldPrefix, nextPrefix, way } = change;
+  const { old, next, oldPrefix, nextPrefix, renames } = change;
   if (typeof src !== 'string') {
     const machine = isStateMachine(src) ? getMachineOutline(src) : undefined;
     if (!src)
@@ -185,7 +185,7 @@ function matchSpawnedChild(
     };
   }
   const name = `${oldPrefix}actors.${src}`;
-  const newName = way.follow(name);
+  const newName = renames.follow(name);
   if (newName === null) return null;
   const actorsPrefix = `${nextPrefix}actors.`;
   const source = newName.startsWith(actorsPrefix) ? newName.slice(actorsPrefix.length) : src;
@@ -198,7 +198,7 @@ function matchSpawnedChild(
     next: after,
     oldPrefix: `${name}.`,
     nextPrefix: `${actorsPrefix}${source}.`,
-    way,
+    renames,
   };
   return { id, src: source, isMachine, change: childChange };
 }

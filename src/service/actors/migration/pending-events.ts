@@ -20,15 +20,15 @@ function migrateEventType(
   type: string,
   change: MachineChange,
 ): string | null | MigrationMismatchError {
-  const { old, next, oldPrefix, nextPrefix, way } = change;
+  const { old, next, oldPrefix, nextPrefix, renames } = change;
   const name = `${oldPrefix}events.${type}`;
-  const isMapped = way.mentions(name);
+  const isMapped = renames.mentions(name);
   // A catch-all transition would hide the loss of a specific transition.
   const hadOwnTransition = handlesEvent(old, type, { ignoreCatchAll: true });
   const isHandled = handlesEvent(next, type, { ignoreCatchAll: hadOwnTransition });
   if (isHandled && !isMapped) return type;
 
-  const newName = way.follow(name);
+  const newName = renames.follow(name);
   if (newName === null) return null;
   const prefix = `${nextPrefix}events.`;
   const newType = newName.startsWith(prefix) ? newName.slice(prefix.length) : type;
@@ -50,11 +50,11 @@ function migrateEventType(
 
 /** Returns the changes of all child machines in `setup({ actors })`, at any depth. */
 function getChildChanges(change: MachineChange): MachineChange[] {
-  const { old, next, oldPrefix, nextPrefix, way } = change;
+  const { old, next, oldPrefix, nextPrefix, renames } = change;
   const prefix = `${nextPrefix}actors.`;
   return Object.entries(old.actors ?? {}).flatMap(([src, oldChild]) => {
     const name = `${oldPrefix}actors.${src}`;
-    const newName = way.follow(name);
+    const newName = renames.follow(name);
     const nextChild = newName?.startsWith(prefix) && next.actors?.[newName.slice(prefix.length)];
     if (!oldChild || !nextChild) return [];
     const child: MachineChange = {
@@ -62,7 +62,7 @@ function getChildChanges(change: MachineChange): MachineChange[] {
       next: nextChild,
       oldPrefix: `${name}.`,
       nextPrefix: `${newName}.`,
-      way,
+      renames,
     };
     return [child, ...getChildChanges(child)];
   });

@@ -72,7 +72,7 @@ export function getMachineChange(
     next: getMachineOutline(machine),
     oldPrefix: '',
     nextPrefix: '',
-    way: RenameChain.between(charts, number, current),
+    renames: RenameChain.between(charts, number, current),
   };
   changes.set(number, change);
   return change;
