@@ -1,7 +1,7 @@
 import { type AnyStateMachine, SimulatedClock } from 'xstate';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
-import { serializeMachineVersion } from '../../../src/service/actors/migration/versions.ts';
+import { serializeMachineVersion } from '../../../src/service/actors/migration/versions/versions.ts';
 import type { SharedLimits } from '../../../src/service/actors/host/host-environment.ts';
 import type { PromiseMetrics } from '../../../src/service/actors/host/promise-metrics.ts';
 import type {

@@ -10,7 +10,7 @@ import { logRateLimited } from './rate-limited-log.ts';
 import { decodePayload } from '../serialization.ts';
 import { checkCreateByEvent, validateActorRequest } from '../errors.ts';
 import { MigrationBlockedError } from '../system/restore.ts';
-import { renameDeliveredEvent } from '../migration/pending-events.ts';
+import { renameDeliveredEvent } from '../migration/snapshot/pending-events.ts';
 import { getErrorMessage } from '../system/side-effects.ts';
 import { getActorStatus, machineDefinesEvent, stringifyStateValue } from '../system/states.ts';
 import {

@@ -1,4 +1,4 @@
-import { hasLowerNumber } from '../migration/lineage.ts';
+import { hasLowerNumber } from '../migration/hook/lineage.ts';
 import type { Definition } from '../store/deliveries.ts';
 
 /*

@@ -1,7 +1,7 @@
 import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
 import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
 import type { HostedActorsState } from '../../../../src/service/actors/stored-state.ts';
-import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions.ts';
+import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions/versions.ts';
 import { toActorDetails } from '../../../../src/service/actors/queries/actor-view.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';

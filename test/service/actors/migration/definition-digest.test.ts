@@ -14,7 +14,7 @@ import {
   spawnChild,
   stateIn,
 } from 'xstate';
-import { getDefinitionDigest } from '../../../../src/service/actors/migration/definition-digest.ts';
+import { getDefinitionDigest } from '../../../../src/service/actors/migration/outline/definition-digest.ts';
 
 const implementations = {
   actions: { audit: () => 1, add: assign((_, params: object) => params) },

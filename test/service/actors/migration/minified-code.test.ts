@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { assign, createMachine, fromPromise } from 'xstate';
-import { getMachineOutline } from '../../../../src/service/actors/migration/machine-outline.ts';
+import { getMachineOutline } from '../../../../src/service/actors/migration/outline/machine-outline.ts';
 import {
   matchInvocations,
   matchTimers,
-} from '../../../../src/service/actors/migration/match-heuristics.ts';
+} from '../../../../src/service/actors/migration/outline/match-heuristics.ts';
 
 type Kind = 'timers' | 'invocations with IDs' | 'invocations without IDs';
 

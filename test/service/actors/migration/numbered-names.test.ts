@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { assign, createMachine, fromPromise } from 'xstate';
-import { getMachineOutline } from '../../../../src/service/actors/migration/machine-outline.ts';
+import { getMachineOutline } from '../../../../src/service/actors/migration/outline/machine-outline.ts';
 import {
   matchInvocations,
   matchTimers,
-} from '../../../../src/service/actors/migration/match-heuristics.ts';
+} from '../../../../src/service/actors/migration/outline/match-heuristics.ts';
 import fc from '../../../support/fast-check.ts';
 
 /*

@@ -5,7 +5,7 @@ import { type AnyStateMachine, assign, createMachine, raise, sendTo, setup } fro
 import type { MachineModule } from '../../../../src/service/actors/machine-module.ts';
 import { actorRef } from '../../../../src/service/actors/messaging/reference.ts';
 import { planMigration } from '../../../../src/service/actors/migration/plan-migration.ts';
-import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions.ts';
+import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions/versions.ts';
 
 const delay = 60_000;
 const addAmount = assign({ balance: ({ context, event }: any) => context.balance + event.amount });

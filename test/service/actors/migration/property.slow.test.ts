@@ -207,11 +207,19 @@ const matchByPosition = (oldElements: unknown[], newElements: unknown[]) =>
 test.each<[string, string, object]>([
   [
     'matches promises only by position',
-    'match-heuristics.ts',
+    'outline/match-heuristics.ts',
     { matchInvocations: matchByPosition },
   ],
-  ['matches timers only by position', 'match-heuristics.ts', { matchTimers: matchByPosition }],
-  ['drops the history value', 'migrate-history-value.ts', { migrateHistoryValue: () => ({}) }],
+  [
+    'matches timers only by position',
+    'outline/match-heuristics.ts',
+    { matchTimers: matchByPosition },
+  ],
+  [
+    'drops the history value',
+    'snapshot/migrate-history-value.ts',
+    { migrateHistoryValue: () => ({}) },
+  ],
   ['does not enter new regions', '../system/enter-states.ts', { enterStates: () => {} }],
 ])(
   'the migration property detects an injected bug that %s',

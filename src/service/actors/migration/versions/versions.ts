@@ -1,8 +1,8 @@
 import type { AnyStateMachine } from 'xstate';
-import type { MachineModule } from '../machine-module.ts';
+import type { MachineModule } from '../../machine-module.ts';
 import type { MachineChange } from './machine-change.ts';
-import type { Charts } from '../store/charts.ts';
-import { getMachineOutline, type MachineOutline } from './machine-outline.ts';
+import type { Charts } from '../../store/charts.ts';
+import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';
 import { withPreviousNames, RenameChain } from './renames.ts';
 
 const serializedOutlines = new WeakMap<MachineOutline, string>();

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import { getStateNodesById, isStateMachine } from '../../../node/xstate/internals.ts';
+import { getStateNodesById, isStateMachine } from '../../../../node/xstate/internals.ts';
 
 /**
  * Returns a digest of the code that can determine the events that actors exchange: the structure of

@@ -1,10 +1,10 @@
 import type { AnyStateMachine } from 'xstate';
-import type { Renamed } from '../machine-module.ts';
-import { type Reference, getRootActorSessionId } from '../messaging/reference.ts';
-import type { Timer } from '../system/persisted-actor.ts';
-import { type MachineChange, MigrationMismatchError } from './machine-change.ts';
-import { getMachineOutline, type MachineOutline } from './machine-outline.ts';
-import { handlesEvent, RenameChain } from './renames.ts';
+import type { Renamed } from '../../machine-module.ts';
+import { type Reference, getRootActorSessionId } from '../../messaging/reference.ts';
+import type { Timer } from '../../system/persisted-actor.ts';
+import { type MachineChange, MigrationMismatchError } from '../versions/machine-change.ts';
+import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';
+import { handlesEvent, RenameChain } from '../versions/renames.ts';
 
 /*
  * A pending event was created by one version of a machine and is processed by another: a delayed `raise`, a delayed
