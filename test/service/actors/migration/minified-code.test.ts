@@ -2,10 +2,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { assign, createMachine, fromPromise } from 'xstate';
 import { getMachineOutline } from '../../../../src/service/actors/migration/outline/machine-outline.ts';
-import {
-  matchInvocations,
-  matchTimers,
-} from '../../../../src/service/actors/migration/outline/match-heuristics.ts';
+import { pairElements } from '../../../../src/service/actors/migration/outline/pair-elements.ts';
 
 type Kind = 'timers' | 'invocations with IDs' | 'invocations without IDs';
 
@@ -38,8 +35,10 @@ function build(kind: Kind, style: Style, names: string[]) {
 /** Returns the new job of each old job, or -1 if its actor would be blocked. */
 function rebuild(kind: Kind, old: [Style, string[]], next: [Style, string[]]): number[] {
   const [{ stored }, { loaded }] = [build(kind, ...old), build(kind, ...next)];
-  const pairs = (kind === 'timers' ? matchTimers : matchInvocations)(stored, loaded);
-  return stored.map((element) => loaded.findIndex((other) => other === pairs.get(element)));
+  const pairs = pairElements(kind === 'timers' ? 'after' : 'invoke', stored, loaded);
+  return stored.map((element) =>
+    loaded.findIndex((other) => other === pairs.get(element)?.element),
+  );
 }
 
 const names = (length: number) =>

@@ -197,24 +197,11 @@ test('migration preserves promises, timers, and history across additions, reorde
   expect(await check(runs(100, 3000))).toMatchObject({ failed: false });
 }, 600_000);
 
-const matchByPosition = (oldElements: unknown[], newElements: unknown[]) =>
-  new Map(
-    oldElements.flatMap((old, index) =>
-      index in newElements ? [[old, newElements[index]] as const] : [],
-    ),
-  );
+const pairByPosition = (_: string, olds: unknown[], news: unknown[]) =>
+  new Map(olds.slice(0, news.length).map((old, index) => [old, { element: news[index] }]));
 
 test.each<[string, string, object]>([
-  [
-    'matches promises only by position',
-    'outline/match-heuristics.ts',
-    { matchInvocations: matchByPosition },
-  ],
-  [
-    'matches timers only by position',
-    'outline/match-heuristics.ts',
-    { matchTimers: matchByPosition },
-  ],
+  ['matches only by position', 'outline/pair-elements.ts', { pairElements: pairByPosition }],
   [
     'drops the history value',
     'snapshot/migrate-history-value.ts',

@@ -1,11 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { assign, createMachine, fromPromise } from 'xstate';
 import { getMachineOutline } from '../../../../src/service/actors/migration/outline/machine-outline.ts';
-import {
-  matchInvocations,
-  matchTimers,
-} from '../../../../src/service/actors/migration/outline/match-heuristics.ts';
+import { pairElements } from '../../../../src/service/actors/migration/outline/pair-elements.ts';
 import fc from '../../../support/fast-check.ts';
+import { runs } from '../../../support/runs.ts';
 
 /*
  * Each job is a function in its own module. Jobs 0 to 2 are all named `process`, so a bundler
@@ -66,8 +64,10 @@ function readElements(kind: Kind, style: Style, build: Build) {
 function deploy(kind: Kind, style: Style, old: Build, next: Build) {
   const loaded = readElements(kind, style, next);
   const stored = JSON.parse(JSON.stringify(readElements(kind, style, old))) as typeof loaded;
-  const pairs = (kind === 'timers' ? matchTimers : matchInvocations)(stored, loaded);
-  return stored.map((part) => next.jobs[loaded.findIndex((other) => other === pairs.get(part))]);
+  const pairs = pairElements(kind === 'timers' ? 'after' : 'invoke', stored, loaded);
+  return stored.map(
+    (part) => next.jobs[loaded.findIndex((other) => other === pairs.get(part)?.element)],
+  );
 }
 
 /** Returns the old jobs that continue with another job's code. */
@@ -81,7 +81,7 @@ const NUMBERS = [0, 1, 2, 3, 10];
 const anyNumbers = fc.shuffledSubarray(NUMBERS, { minLength: 3, maxLength: 3 });
 /** Other code in the bundle shifts the numbers, but the order of the modules stays the same. */
 const shiftedNumbers = fc.subarray(NUMBERS, { minLength: 3, maxLength: 3 });
-const options = { numRuns: 300 };
+const options = { numRuns: runs(30) };
 
 const combinations = KINDS.flatMap((kind) =>
   (Object.keys(styles) as Style[]).map((style) => [kind, style] as const),
@@ -157,11 +157,36 @@ test.each(combinations)('editing one of the %s that use %s confuses none', (kind
   );
 });
 
-test.each(KINDS)('%s continue after an edit that keeps their order and names', (kind) => {
+test.each(KINDS)('%s continue if an element with other code is added before them', (kind) => {
   const numbers = [1, 0];
-  const old = { jobs: [0, 1], delays: [1, 2], numbers };
+  const old = { jobs: [0, 1], delays: [2, 3], numbers };
   const next = { jobs: [3, 0, 1], delays: [1, 2, 3], numbers };
   expect(deploy(kind, 'calls', old, next)).toEqual([0, 1]);
+});
+
+test.each([
+  ['timers', [undefined, undefined]],
+  ['invocations without IDs', [undefined, undefined]],
+  ['invocations with IDs', [0, 1]],
+] as const)('if two lookalikes exchange their code, %s continue as %j', (kind, expected) => {
+  const jobs = [0, 1];
+  const [old, next] = [
+    { jobs, numbers: [0, 1] },
+    { jobs, numbers: [1, 0] },
+  ];
+  expect(deploy(kind, 'calls', old, next)).toEqual(expected);
+});
+
+test('readable functions with short names are not lookalikes', () => {
+  const readCalls = (...names: string[]) => {
+    // oxlint-disable-next-line no-eval -- the test needs functions with this exact source code
+    const invoke = names.map((name) => ({ src: fromPromise(globalThis.eval(`() => ${name}()`)) }));
+    return getMachineOutline(createMachine({ invoke })).root.invoke ?? [];
+  };
+  const [before, after] = [readCalls('pay'), readCalls('log', 'pay')];
+  expect([...pairElements('invoke', before, after).values()]).toMatchObject([
+    { element: after[1] },
+  ]);
 });
 
 test('an amount in dollars is not taken for a number that a bundler added', () => {
@@ -173,5 +198,6 @@ test('an amount in dollars is not taken for a number that a bundler added', () =
     return getMachineOutline(createMachine({ invoke })).root.invoke ?? [];
   };
   const [before, after] = [readCoupons(5, 10), readCoupons(5, 10, 20)];
-  expect([...matchInvocations(before, after).values()]).toEqual(after.slice(0, 2));
+  const pairs = pairElements('invoke', before, after);
+  expect(before.map((old) => pairs.get(old)?.element)).toEqual(after.slice(0, 2));
 });
