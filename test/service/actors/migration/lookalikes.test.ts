@@ -66,7 +66,7 @@ function deploy(kind: Kind, style: Style, old: Build, next: Build) {
   const stored = JSON.parse(JSON.stringify(readElements(kind, style, old))) as typeof loaded;
   const pairs = pairElements(kind === 'timers' ? 'after' : 'invoke', stored, loaded);
   return stored.map(
-    (part) => next.jobs[loaded.findIndex((other) => other === pairs.get(part)?.element)],
+    (part) => next.jobs[loaded.findIndex((other) => other === pairs.get(part)?.next)],
   );
 }
 
@@ -184,9 +184,7 @@ test('readable functions with short names are not lookalikes', () => {
     return getMachineOutline(createMachine({ invoke })).root.invoke ?? [];
   };
   const [before, after] = [readCalls('pay'), readCalls('log', 'pay')];
-  expect([...pairElements('invoke', before, after).values()]).toMatchObject([
-    { element: after[1] },
-  ]);
+  expect([...pairElements('invoke', before, after).values()]).toMatchObject([{ next: after[1] }]);
 });
 
 test('an amount in dollars is not taken for a number that a bundler added', () => {
@@ -199,5 +197,5 @@ test('an amount in dollars is not taken for a number that a bundler added', () =
   };
   const [before, after] = [readCoupons(5, 10), readCoupons(5, 10, 20)];
   const pairs = pairElements('invoke', before, after);
-  expect(before.map((old) => pairs.get(old)?.element)).toEqual(after.slice(0, 2));
+  expect(before.map((old) => pairs.get(old)?.next)).toEqual(after.slice(0, 2));
 });

@@ -110,8 +110,8 @@ test('an actor in a removed state is listed as waiting and resumes after a rollb
   ]);
   expect(fixture.logs[0]).toContain('If you call serve(), pass it the whole module');
   const { fixture: other } = await startAndUpgrade(() => undefined);
-  expect(other.logs[0]).toMatch(
-    /paying\. The migrate function did not return a replacement state\.$/,
+  expect(other.logs[0]).toContain(
+    "make migrate return a state or add export const renamed = { 'paying': 'checkout' }",
   );
   await expect(fixture.send('42', { type: 'checkout' })).rejects.toThrow(
     'Waiting for a machine version',

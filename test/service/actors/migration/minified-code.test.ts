@@ -36,9 +36,7 @@ function build(kind: Kind, style: Style, names: string[]) {
 function rebuild(kind: Kind, old: [Style, string[]], next: [Style, string[]]): number[] {
   const [{ stored }, { loaded }] = [build(kind, ...old), build(kind, ...next)];
   const pairs = pairElements(kind === 'timers' ? 'after' : 'invoke', stored, loaded);
-  return stored.map((element) =>
-    loaded.findIndex((other) => other === pairs.get(element)?.element),
-  );
+  return stored.map((element) => loaded.findIndex((other) => other === pairs.get(element)?.next));
 }
 
 const names = (length: number) =>

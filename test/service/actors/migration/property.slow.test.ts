@@ -198,7 +198,7 @@ test('migration preserves promises, timers, and history across additions, reorde
 }, 600_000);
 
 const pairByPosition = (_: string, olds: unknown[], news: unknown[]) =>
-  new Map(olds.slice(0, news.length).map((old, index) => [old, { element: news[index] }]));
+  new Map(olds.slice(0, news.length).map((old, index) => [old, { next: news[index] }]));
 
 test.each<[string, string, object]>([
   ['matches only by position', 'outline/pair-elements.ts', { pairElements: pairByPosition }],
@@ -211,17 +211,22 @@ test.each<[string, string, object]>([
 ])(
   'the migration property detects an injected bug that %s',
   async (_, file, overrides) => {
-    const path = `${migrationDirectory}/${file}`;
-    const original = (await import(path)) as object;
-    // A renamed export would otherwise leave the bug uninjected.
-    expect(Object.keys(original)).toEqual(expect.arrayContaining(Object.keys(overrides)));
-    jest.resetModules();
-    jest.unstable_mockModule(path, () => ({ ...original, ...overrides }));
-    try {
-      expect(await check(500)).toMatchObject({ failed: true });
-    } finally {
-      jest.unstable_unmockModule(path);
-    }
+    expect(await withBug(file, overrides, () => check(500))).toMatchObject({ failed: true });
   },
   600_000,
 );
+
+/** Replaces exports of a file in the migration directory for the modules that `run` imports. */
+async function withBug<T>(file: string, overrides: object, run: () => Promise<T>): Promise<T> {
+  const path = `${migrationDirectory}/${file}`;
+  const original = (await import(path)) as object;
+  // A renamed export would otherwise leave the bug uninjected.
+  expect(Object.keys(original)).toEqual(expect.arrayContaining(Object.keys(overrides)));
+  jest.resetModules();
+  jest.unstable_mockModule(path, () => ({ ...original, ...overrides }));
+  try {
+    return await run();
+  } finally {
+    jest.unstable_unmockModule(path);
+  }
+}

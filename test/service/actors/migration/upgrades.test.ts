@@ -77,6 +77,13 @@ const inlineWait = {
   onDone: keepOutput,
 };
 const inlineRisk = { src: fromPromise(() => wait(SECOND)), onDone: keepOutput };
+const inlineMachine = {
+  src: createMachine({
+    initial: 'a',
+    states: { a: { after: { [DAY]: 'b' } }, b: { type: 'final' } },
+  }),
+  onDone: 'paid',
+};
 const paid = { value: 'paid', context: { receipt: 'receipt' } };
 
 const cases: Record<string, Case> = {
@@ -147,7 +154,7 @@ const cases: Record<string, Case> = {
   'a promise moves to the parent state': {
     old: open({ initial: 'a', states: { a: { invoke: chargeWithTarget('#order.paid') } } }),
     next: open({ initial: 'a', invoke: chargeWithTarget('#order.paid'), states: { a: {} } }),
-    expected: /can resume actor "charge" in state open\.a/,
+    expected: /can resume actor "charge" in state open\.a\. .*: 'open\.invoke\.charge' }/,
   },
   'renamed maps a promise to the parent state': {
     old: open({ initial: 'a', states: { a: { invoke: chargeWithTarget('#order.paid') } } }),
@@ -215,6 +222,83 @@ const cases: Record<string, Case> = {
     next: open({ after: { [DAY]: 'cancelled' } }),
     expected:
       /the "after 86400000" timer in state open, which targets reminded\. .*'open\.after\.86400000': '/,
+  },
+  'a timer passes its target to a new timer': {
+    old: open({ after: { [DAY]: { target: 'cancelled', actions: 'remind' } } }),
+    next: open({ after: { [DAY]: { actions: 'remind' }, [2 * DAY]: 'cancelled' } }),
+    expected: /renamed = { 'open\.after\.86400000': 'open\.after\.172800000' }/,
+  },
+  'a timer without a name gets its first target': {
+    old: open({ after: { [DAY]: keepOutput } }),
+    next: open({ after: { [DAY]: { ...keepOutput, target: 'cancelled' } } }),
+    expected: /can resume the "after 86400000" timer/,
+  },
+  'a timer with a named action gets its first target': {
+    old: open({ after: { [DAY]: { actions: 'remind' } } }),
+    next: open({ after: { [DAY]: { actions: 'remind', target: 'reminded' } } }),
+    expected: { value: 'reminded', context: { reminded: true } },
+  },
+  'a timer is removed': {
+    old: open({ after: { [DAY]: 'reminded' } }),
+    next: open({}),
+    expected: /renamed = { 'open\.after\.86400000': null }/,
+  },
+  'one of two timers with the same action loses another action': {
+    old: open({
+      after: { [DAY]: { actions: ['note', 'remind'] }, [2 * DAY]: { actions: 'note' } },
+    }),
+    next: open({ after: { [DAY]: { actions: 'note' }, [2 * DAY]: { actions: 'note' } } }),
+    expected: { context: { notes: 2 } },
+  },
+  'the named action of a timer with a target is renamed': {
+    old: open({ after: { [DAY]: { target: 'reminded', actions: 'note' } } }),
+    next: open({ after: { [DAY]: { target: 'reminded', actions: 'remind' } } }),
+    expected: { value: 'reminded', context: { reminded: true } },
+  },
+  'an inline promise with an ID gains onError': {
+    old: open({ invoke: { ...inlineCharge, id: 'job' } }),
+    next: open({
+      invoke: { ...inlineCharge, id: 'job', onError: { target: 'cancelled', ...keepOutput } },
+    }),
+    expected: paid,
+  },
+  'a promise that the same helper creates is added before a running promise': {
+    old: open({ invoke: { src: inline('receipt'), onDone: keepOutput } }),
+    next: open({
+      invoke: ['low', 'receipt'].map((result) => ({ src: inline(result), onDone: keepOutput })),
+    }),
+    expected: /'open\.invoke\.0' can also map to 'open\.invoke\.1'/,
+  },
+  'a promise is added before an inline machine': {
+    old: open({ invoke: [assess, inlineMachine] }),
+    next: open({ invoke: [inlineRisk, assess, inlineMachine] }),
+    expected: { value: 'paid' },
+  },
+  'an inline machine gets an ID': {
+    old: open({ invoke: inlineMachine }),
+    next: open({ invoke: { ...inlineMachine, id: 'parcel' } }),
+    expected: { value: 'paid' },
+  },
+  'renamed maps a promise to an ID that has a dot': {
+    old: open({ invoke: charge }),
+    next: open({ invoke: { ...charge, src: 'pay', id: 'bank.pay' } }),
+    module: { renamed: { 'open.invoke.charge': 'open.invoke.bank.pay' } },
+    expected: paid,
+  },
+  'renamed maps a timer by the new name of its state': {
+    old: open({ after: { [DAY]: 'reminded' } }),
+    next: order({
+      initial: 'free',
+      states: { free: { after: { [2 * DAY]: 'cancelled' } }, cancelled: {} },
+    }),
+    module: { renamed: { open: 'free', 'free.after.86400000': 'free.after.172800000' } },
+    expected: { value: 'cancelled' },
+  },
+  'the hook throws for a state that was renamed': {
+    old: open({}),
+    next: order({ initial: 'free', states: { free: {} } }),
+    module: { migrate: () => JSON.parse('?') },
+    expected: /The migrate function threw .*renamed = { 'open': 'free' }/,
   },
   'renamed maps a timer whose target changes': {
     old: open({ after: { [DAY]: 'reminded' } }),
@@ -296,6 +380,11 @@ const cases: Record<string, Case> = {
     }),
     module: { renamed: { open: 'shop.open' } },
     expected: { value: { shop: 'late' }, context: { notes: 1 } },
+  },
+  'the active state moves into a new parent state without a mapping': {
+    old: open({}),
+    next: order({ initial: 'shop', states: { shop: { initial: 'open', states: { open: {} } } } }),
+    expected: /renamed = { 'open': 'shop\.open' }/,
   },
   'states are reordered': {
     old: order({
@@ -393,7 +482,7 @@ const cases: Record<string, Case> = {
       },
     }),
     before: ['go', 'pause'],
-    expected: /has state a, for which the actor has recorded history\. .*'a': …/,
+    expected: /has state a, for which the actor has recorded history\. .*'a': 'z'/,
   },
   'states are added to a machine that had none': {
     old: order({ on: { go: {} } }),

@@ -2,9 +2,14 @@ import type { AnyStateMachine } from 'xstate';
 import type { Renamed } from '../../machine-module.ts';
 import { type Reference, getRootActorSessionId } from '../../messaging/reference.ts';
 import type { Timer } from '../../system/persisted-actor.ts';
-import { type MachineChange, MigrationMismatchError } from '../versions/machine-change.ts';
-import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';
-import { handlesEvent, RenameChain } from '../versions/renames.ts';
+import {
+  createIdentityChange,
+  getChildChange,
+  type MachineChange,
+  MigrationMismatchError,
+} from '../versions/machine-change.ts';
+import { getMachineOutline } from '../outline/machine-outline.ts';
+import { handlesEvent } from '../outline/names.ts';
 
 /*
  * A pending event was created by one version of a machine and is processed by another: a delayed `raise`, a delayed
@@ -50,21 +55,9 @@ function migrateEventType(
 
 /** Returns the changes of all child machines in `setup({ actors })`, at any depth. */
 function getChildChanges(change: MachineChange): MachineChange[] {
-  const { old, next, oldPrefix, nextPrefix, renames } = change;
-  const prefix = `${nextPrefix}actors.`;
-  return Object.entries(old.actors ?? {}).flatMap(([src, oldChild]) => {
-    const name = `${oldPrefix}actors.${src}`;
-    const newName = renames.follow(name);
-    const nextChild = newName?.startsWith(prefix) && next.actors?.[newName.slice(prefix.length)];
-    if (!oldChild || !nextChild) return [];
-    const child: MachineChange = {
-      old: oldChild,
-      next: nextChild,
-      oldPrefix: `${name}.`,
-      nextPrefix: `${newName}.`,
-      renames,
-    };
-    return [child, ...getChildChanges(child)];
+  return Object.keys(change.old.actors ?? {}).flatMap((src) => {
+    const child = getChildChange(src, change);
+    return child ? [child, ...getChildChanges(child)] : [];
   });
 }
 
@@ -143,14 +136,12 @@ export function renameDeliveredEvent(
   renamed: Renamed | undefined,
 ): string | null {
   if (renamed === undefined) return type;
-  const root = getMachineOutline(machine);
-  const renames = new RenameChain([{ names: renamed, to: root }]);
-  const receivers = isChildReference(to) ? listChildOutlines(root, '') : [['', root] as const];
-  if (receivers.some(([, outline]) => handlesEvent(outline, type, { ignoreCatchAll: true }))) {
-    return type;
-  }
-  for (const [machinePrefix, outline] of receivers) {
-    const prefix = `${machinePrefix}events.`;
+  const root = createIdentityChange(getMachineOutline(machine));
+  const receivers = isChildReference(to) ? getChildChanges(root) : [root];
+  if (receivers.some(({ next }) => handlesEvent(next, type, { ignoreCatchAll: true }))) return type;
+  const renames = root.renames.with(renamed);
+  for (const { nextPrefix, next: outline } of receivers) {
+    const prefix = `${nextPrefix}events.`;
     const newName = renames.follow(prefix + type);
     if (newName === null) return null;
     const newType = newName.slice(prefix.length);
@@ -159,15 +150,4 @@ export function renameDeliveredEvent(
     }
   }
   return type;
-}
-
-/** Returns all child machines in `setup({ actors })`, each with the prefix that its elements have in `renamed`. */
-function listChildOutlines(
-  { actors = {} }: MachineOutline,
-  parentPrefix: string,
-): [string, MachineOutline][] {
-  return Object.entries(actors).flatMap(([src, outline]): [string, MachineOutline][] => {
-    const prefix = `${parentPrefix}actors.${src}.`;
-    return outline ? [[prefix, outline], ...listChildOutlines(outline, prefix)] : [];
-  });
 }

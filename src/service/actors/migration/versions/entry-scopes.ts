@@ -1,0 +1,56 @@
+import type { Renamed } from '../../machine-module.ts';
+import { type MachineOutline, PORTABLE_CODE } from '../outline/machine-outline.ts';
+import { applyRenames, resolveName } from '../outline/names.ts';
+import { type ElementKind, isCopy, pairElements } from '../outline/pair-elements.ts';
+
+/** A registered machine version. `added` has the entries of `renamed` that are new in it. */
+export interface ParsedVersion {
+  number: number;
+  previous: ParsedVersion | undefined;
+  outline: MachineOutline;
+  renamed: Renamed;
+  added: Renamed;
+}
+
+/**
+ * Returns the versions that a new entry for a timer or invocation describes, or `undefined` for the
+ * usual case: the previous version. A late entry, which unblocks actors after a deployment, describes
+ * earlier versions. For actors created since, the same delay or index can be another element.
+ */
+export function findEntryScope(name: string, version: ParsedVersion, all: ParsedVersion[]) {
+  const { number, previous, outline, renamed, added } = version;
+  const [list, kind] = /^(?:.*\.)?(after|invoke)(?=\.)/.exec(name) ?? [];
+  if (!list || !previous) return undefined;
+  const entries = Object.entries(added).filter(([key]) => key.startsWith(`${list}.`));
+  const resolve = (key: string | null) => resolveName(outline, key ?? '');
+  const { siblings = [] } = resolve(list) ?? resolve(applyRenames(renamed, list)) ?? {};
+  // A stored outline doesn't say which code has functions, so assume that all of it does.
+  const news = siblings.map((element) => ({ ...element, [PORTABLE_CODE]: element.code ?? '' }));
+  const older = all.filter((other) => other.number < number);
+
+  // 1. The versions whose actors would not otherwise keep these elements where they are.
+  const affected = older.filter((other) =>
+    entries.some(([key, target]) => {
+      const { element: old, siblings: olds = [] } = resolveName(other.outline, key) ?? {};
+      if (!old) return false;
+      const { next } = pairElements(kind as ElementKind, olds, news).get(old) ?? {};
+      const hasMoved = old.name ? next?.name !== old.name : next !== news[olds.indexOf(old)];
+      return !next || hasMoved || (target === null && !isCopy(old, next));
+    }),
+  );
+  const isNewKey = previous.renamed[name] === undefined;
+  if (affected.includes(previous) || (affected.length > 0 && isNewKey)) return affected;
+
+  // 2. The previous version, if these can be edits that no outline shows, or if no other ever ran.
+  const isHiddenEdit = entries.every(([key, target]) => {
+    const old = resolve(key)?.element;
+    return old && (target === null || (target in added && isCopy(old, resolve(target)?.element)));
+  });
+  if (isHiddenEdit || number === 2) return undefined;
+
+  // 3. The versions with another list. The store may have removed all of them.
+  const text = JSON.stringify(siblings);
+  return older.filter(
+    (other) => JSON.stringify(resolveName(other.outline, list)?.siblings) !== text,
+  );
+}
