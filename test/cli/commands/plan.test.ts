@@ -2,7 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, expect, test } from '@jest/globals';
+import { createMachine } from 'xstate';
 import { formatMigrationPlan } from '../../../src/cli/commands/service/plan.ts';
+import { planMigration } from '../../../src/service/actors/migration/plan-migration.ts';
+import { serializeMachineVersion } from '../../../src/service/actors/migration/versions/versions.ts';
+import { ActorHostFixture } from '../../support/actors/actor-host-fixture.ts';
 
 const support = join(import.meta.dirname, '../../support/actors');
 const backup = join(import.meta.dirname, '../../service/actors/stored/4.log');
@@ -40,6 +44,51 @@ test('plan reports blocked actors and suggests renames when an invocation and a 
   expect(lines.join('\n')).toContain("renamed = { 'paying.invoke.charge': 'paying.invoke.pay' }");
   expect(lines.join('\n')).toContain("renamed = { 'waiting': 'idle' }");
 }, 60_000);
+
+test('plan suggests the entry for a renamed state if the module has a migrate hook', () => {
+  const hook: [string, string] = [
+    'export default',
+    'export const migrate = () => {};\nexport default',
+  ];
+  const { status, lines } = runPlan(['waiting', 'idle'], hook);
+  expect(status).toBe(1);
+  expect(lines.join('\n')).toContain("renamed = { 'waiting': 'idle' }");
+}, 60_000);
+
+test('plan lists edited inline code that only its position identifies', async () => {
+  const create = (entry: () => Promise<unknown>, actions: () => void, other: () => void) =>
+    createMachine({
+      id: 'order',
+      entry,
+      after: { 5: { actions }, 9: { actions: other, target: '.late' } },
+      initial: 'open',
+      states: { open: {}, late: {} },
+    });
+  const fixture = new ActorHostFixture(
+    create(
+      () => new Promise(() => {}),
+      () => 1,
+      () => 2,
+    ),
+  );
+  await fixture.start('7');
+  const machine = create(
+    async () => {},
+    () => 3,
+    () => 4,
+  );
+  const [chart, next] = [fixture.machine, machine].map((version) =>
+    serializeMachineVersion(version),
+  );
+  const charts = { current: 2, all: { 1: { ...chart!, after: 0 }, 2: { ...next!, after: 1 } } };
+  const state = { actors: fixture.disk, sent: new Map() };
+  const migrationPlan = planMigration({ name: 'order', machine, charts }, state as never);
+  expect(formatMigrationPlan('order', migrationPlan).split('\n').slice(-3)).toEqual([
+    'Blocked (status waiting): 0',
+    expect.stringContaining('matched by position alone'),
+    "  1 (for example, actor 7): 'after.5': 'after.5'",
+  ]);
+});
 
 test('plan lists the queued events that the new version would reject', () => {
   const rejects = [{ what: 'credit is unknown', count: 2, example: 'a' }];
