@@ -187,6 +187,25 @@ test('readable functions with short names are not lookalikes', () => {
   expect([...pairElements('invoke', before, after).values()]).toMatchObject([{ next: after[1] }]);
 });
 
+test('code is recognized after a bundler indents it further or less', () => {
+  const read = (depth: number, ...names: string[]) => {
+    const invoke = names.map((name) => {
+      const source = `() => {\n\t${name}();\n}`.replaceAll('\n', `\n${'\t'.repeat(depth)}`);
+      // oxlint-disable-next-line no-eval -- the test needs functions with this exact source code
+      return { src: fromPromise(globalThis.eval(source)) };
+    });
+    const loaded = getMachineOutline(createMachine({ invoke })).root.invoke ?? [];
+    return { loaded, stored: JSON.parse(JSON.stringify(loaded)) as typeof loaded };
+  };
+  const [short, long] = [read(2, 'charge', 'ship'), read(3, 'notify', 'ship', 'charge')];
+  const pair = ({ stored }: typeof short, { loaded }: typeof short) => {
+    const pairs = pairElements('invoke', stored, loaded);
+    return stored.map((old) => loaded.findIndex((next) => next === pairs.get(old)?.next));
+  };
+  expect(pair(short, long)).toEqual([2, 1]);
+  expect(pair(long, read(1, 'charge', 'notify', 'ship'))).toEqual([1, 2, 0]);
+});
+
 test('an amount in dollars is not taken for a number that a bundler added', () => {
   const readCoupons = (...amounts: number[]) => {
     const invoke = amounts.map((amount) => ({
