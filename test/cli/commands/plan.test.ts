@@ -83,9 +83,10 @@ test('plan lists edited inline code that only its position identifies', async ()
   const charts = { current: 2, all: { 1: { ...chart!, after: 0 }, 2: { ...next!, after: 1 } } };
   const state = { actors: fixture.disk, sent: new Map() };
   const migrationPlan = planMigration({ name: 'order', machine, charts }, state as never);
-  expect(formatMigrationPlan('order', migrationPlan).split('\n').slice(-3)).toEqual([
+  expect(formatMigrationPlan('order', migrationPlan).split('\n').slice(-4)).toEqual([
     'Blocked (status waiting): 0',
     expect.stringContaining('matched by position alone'),
+    "  1 (for example, actor 7): 'machine.entry': 'machine.entry'",
     "  1 (for example, actor 7): 'after.5': 'after.5'",
   ]);
 });
