@@ -1,6 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { type AnyStateMachine, assign, fromPromise, setup } from 'xstate';
 import type { Renamed } from '../../../../src/service/actors/machine-module.ts';
+import { deployments } from '../../../support/actors/random-edits.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
 
@@ -212,6 +213,26 @@ test.each<[string, string, object]>([
   'the migration property detects an injected bug that %s',
   async (_, file, overrides) => {
     expect(await withBug(file, overrides, () => check(500))).toMatchObject({ failed: true });
+  },
+  600_000,
+);
+
+test.each<[string, string, object]>([
+  ['matches only by position', 'outline/pair-elements.ts', { pairElements: pairByPosition }],
+  ['applies late entries to every actor', 'versions/entry-scopes.ts', { findEntryScope: () => {} }],
+  ['stores no digests of actions', 'snapshot/inline-code.ts', { describeInlineCode: () => [] }],
+])(
+  'random edits reveal an injected bug that %s',
+  async (_, file, overrides) => {
+    const result = await withBug(file, overrides, async () => {
+      const { runDeployment } = await import('../../../support/actors/run-deployment.ts');
+      const property = fc.asyncProperty(deployments, async (deployment) => {
+        const { actual, expected } = await runDeployment(deployment);
+        return `${actual}` === `${expected}`;
+      });
+      return fc.check(property, { numRuns: 3000, endOnFailure: true });
+    });
+    expect(result).toMatchObject({ failed: true });
   },
   600_000,
 );

@@ -1,0 +1,30 @@
+import { expect, test } from '@jest/globals';
+import { runDeployment } from '../../../support/actors/run-deployment.ts';
+import { deployments, hasLookalikes } from '../../../support/actors/random-edits.ts';
+import fc from '../../../support/fast-check.ts';
+import { runs } from '../../../support/runs.ts';
+
+test('after random edits, each running element does its own job or waits for an entry in renamed', async () => {
+  let blocked = 0;
+  const property = fc.asyncProperty(deployments, async (deployment) => {
+    const { actual, expected, renamed } = await runDeployment(deployment);
+    expect(actual).toEqual(expected);
+    if (Object.keys(renamed).length > 0) blocked++;
+  });
+  await fc.assert(property, { numRuns: runs(100, 3000) });
+  expect(blocked).toBeGreaterThan(5);
+}, 600_000);
+
+test('one compatible edit blocks no actor unless the state has lookalikes', async () => {
+  const compatible = deployments.filter(
+    ({ next, edits: [edit, ...others] }) =>
+      others.length === 0 &&
+      edit !== 'remove' &&
+      edit !== 'change a target' &&
+      !hasLookalikes(next),
+  );
+  const property = fc.asyncProperty(compatible, async (deployment) => {
+    expect((await runDeployment(deployment)).renamed).toEqual({});
+  });
+  await fc.assert(property, { numRuns: runs(40, 500) });
+}, 600_000);
