@@ -4,7 +4,7 @@ import { serve } from 'maelstate/service';
 import { createMachine, log, sendTo } from 'xstate';
 import { RpcError } from '../../src/node/api/rpc-error.ts';
 import { createLog, escapeLogMessage } from '../../src/node/runtime/log.ts';
-import { PromiseMetrics } from '../../src/service/actors/host/promise-metrics.ts';
+import { PromiseMetrics } from '../../src/service/actors/host/effects/promise-metrics.ts';
 import { actorRef } from '../../src/service/actors/messaging/reference.ts';
 import { sendEvents } from '../../src/service/http/event-stream.ts';
 import { counterMetric, formatPrometheusText } from '../../src/service/http/metric.ts';

@@ -3,12 +3,12 @@ import actorStore from '../../../src/service/actors/store/actors.ts';
 import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
 import { serializeMachineVersion } from '../../../src/service/actors/migration/versions/versions.ts';
 import type { SharedLimits } from '../../../src/service/actors/host/host-environment.ts';
-import type { PromiseMetrics } from '../../../src/service/actors/host/promise-metrics.ts';
+import type { PromiseMetrics } from '../../../src/service/actors/host/effects/promise-metrics.ts';
 import type {
   ReplicatedActorsState,
   PersistedChange,
 } from '../../../src/service/actors/stored-state.ts';
-import type { IdempotencyRecord } from '../../../src/service/actors/host/idempotency.ts';
+import type { IdempotencyRecord } from '../../../src/service/actors/host/commands/idempotency.ts';
 import {
   toActorDetails,
   toStoredActorView,

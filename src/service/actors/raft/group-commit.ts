@@ -3,7 +3,7 @@ import type { PersistedActor } from '../system/persisted-actor.ts';
 import type { Keep } from '../host/actor-writer.ts';
 import type { PersistedChange, DeliveryUpdates } from '../stored-state.ts';
 import { MAX_BATCH_LENGTH, measureChange, sumLengths } from '../change-size.ts';
-import type { IdempotencyRecord } from '../host/idempotency.ts';
+import type { IdempotencyRecord } from '../host/commands/idempotency.ts';
 
 /**
  * Records that are committed along with a batch of actor changes. `untaken` holds the idempotency

@@ -1,5 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { Inbox } from '../../../../src/service/actors/host/inbox.ts';
+import { Inbox } from '../../../../src/service/actors/host/turns/inbox.ts';
 import { ActorInterceptor } from '../../../../src/service/actors/system/actor-interceptor.ts';
 import { CommittedState } from '../../../../src/service/actors/system/effects/committed-state.ts';
 import { EffectQueue } from '../../../../src/service/actors/system/effects/effect-queue.ts';

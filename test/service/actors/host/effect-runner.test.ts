@@ -5,8 +5,8 @@ import { afterAll, expect, jest, test } from '@jest/globals';
 import { fromCallback, fromPromise, setup } from 'xstate';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../../src/service/actors/actors-node.ts';
-import { PermitQueue } from '../../../../src/service/actors/host/permit-queue.ts';
-import { PromiseMetrics } from '../../../../src/service/actors/host/promise-metrics.ts';
+import { PermitQueue } from '../../../../src/service/actors/host/effects/permit-queue.ts';
+import { PromiseMetrics } from '../../../../src/service/actors/host/effects/promise-metrics.ts';
 import { isStuck } from '../../../../src/service/actors/queries/actor-filter.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
-import { RpcError } from '../../../node/api/rpc-error.ts';
-import { toCanonicalJson } from '../../../node/wire/canonical-json.ts';
-import type { ActorCommand } from '../actor-requests.ts';
-import type { PayloadFields } from '../serialization.ts';
-import type { ActorsState } from '../store/actors.ts';
+import { RpcError } from '../../../../node/api/rpc-error.ts';
+import { toCanonicalJson } from '../../../../node/wire/canonical-json.ts';
+import type { ActorCommand } from '../../actor-requests.ts';
+import type { PayloadFields } from '../../serialization.ts';
+import type { ActorsState } from '../../store/actors.ts';
 
 /** How long an earlier attempt of a request is assumed to remain in flight. */
 const MAX_IN_FLIGHT_MS = 60_000;

@@ -1,5 +1,5 @@
-import type { Metric } from '../../../node/api/metric.ts';
-import { counterMetric, gaugeMetric } from '../../http/metric.ts';
+import type { Metric } from '../../../../node/api/metric.ts';
+import { counterMetric, gaugeMetric } from '../../../http/metric.ts';
 
 /** Statistics for one named promise actor since the process started. */
 interface PromiseCounters {
