@@ -117,6 +117,7 @@ it('reports the source file and line when a node process throws', async () => {
 
 it.each([
   ['run', 'limits', '{ charg: {} }', 'Unknown actor "charg" in the limits export.'],
+  ['run', 'renamed', "{ a: 'b' }", 'Unknown name "b" for "a" in renamed.'],
   ['build', 'createOn', "'POST'", 'Invalid createOn export "POST".'],
 ])('%s reports an invalid %s export without a stack trace', async (command, name, value, text) => {
   const source = `import { createMachine } from 'xstate';
