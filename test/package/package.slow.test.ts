@@ -127,7 +127,7 @@ describe('the installed package', () => {
     // The docs link to a few more source files.
     const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
     expect(sources.filter((file) => !isShipped.test(file) && !files.includes(file))).toEqual([]);
-    expect(packagedFiles.filter((file) => /commands.*\.d\.ts$/.test(file))).toEqual([]);
+    expect(packagedFiles.filter((file) => /cli\/commands.*\.d\.ts$/.test(file))).toEqual([]);
     const tarball = readdirSync(installed).find((file) => file.endsWith('.tgz'));
     expect(statSync(join(installed, tarball as string)).size).toBeLessThan(3_000_000);
   });

@@ -70,7 +70,8 @@ export async function runDurable(
       if (crashesAfterCommit) kill();
     };
     for (const { world } of actors) world.isDown = false;
-    const host = new Host({ ...environment, keep, clock, now: () => clock.now });
+    const time = { clock, now: () => clock.now, getDelayStart: undefined };
+    const host = new Host({ ...environment, keep, ...time });
     for (const { id } of actors)
       if (backend.runsActor?.(environment, id) ?? true) hosts.set(id, host);
     return host;
