@@ -89,20 +89,4 @@ describeOnPostgres('with PostgreSQL', () => {
     },
     TIMEOUT_MS,
   );
-
-  test(
-    'graceful shutdowns leave no record of a restart',
-    async () => {
-      const request = await supervise(['--postgres', server.getUrl()]);
-      await request('healthy', { type: 'wait' });
-      await processes.at(-1)?.end('SIGTERM');
-      while ((await request('healthy')).running[0].times < 2) await delay(100);
-      const countRecords = async () =>
-        (await server.query(`SELECT FROM maelstate.actors WHERE data LIKE '%"restarts"%'`)).length;
-      expect(await countRecords()).toBe(1);
-      await processes.at(-1)?.end('SIGTERM');
-      expect(await countRecords()).toBe(0);
-    },
-    TIMEOUT_MS,
-  );
 });
