@@ -35,7 +35,7 @@ export function findEntryScope(name: string, version: ParsedVersion, all: Parsed
       if (!old) return false;
       const { next } = pairElements(kind as ElementKind, olds, news).get(old) ?? {};
       const hasMoved = old.name ? next?.name !== old.name : next !== news[olds.indexOf(old)];
-      return !next || hasMoved || (target === null && !isCopy(old, next));
+      return !next || hasMoved || (other === previous && target === null && !isCopy(old, next));
     }),
   );
   const isNewKey = previous.renamed[name] === undefined;
