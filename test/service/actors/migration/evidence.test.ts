@@ -116,8 +116,24 @@ test('an actor can be read after the inline machine of its finished child is rem
     initial: 'open',
     states: { open: { after: { 0: 'done' } }, done: { type: 'final', entry: () => call('bye') } },
   });
-  const old = machine({ open: { invoke: { src, onDone: 'done' } }, done: {} });
-  expect(await deploy([old, machine({ open: {}, done: {} })])).toMatchObject({ value: 'done' });
+  const old = machine({ open: { invoke: { src, onDone: 'closed' } }, closed: {} });
+  expect(await deploy([old, machine({ open: {}, closed: {} })])).toMatchObject({ value: 'closed' });
+});
+
+test('an entry for a config path applies only once', async () => {
+  const child = (id: string, state: string) => {
+    const open = { after: { 1000: { actions: () => call(id) } } };
+    return spawnChild(createMachine({ initial: 'open', states: { open, [state]: {} } }), { id });
+  };
+  const renamed = { 'machine.states.open.entry.0.src': 'machine.states.open.entry.0.src' };
+  const order = (...entry: unknown[]) => machine({ open: { entry } });
+  const later = () => [child('a', 'edited'), child('b', 'b')];
+  const { status } = await deploy([
+    order(child('a', 'a')),
+    { default: order(...later()), renamed },
+    { default: order(child('c', 'c'), ...later()), renamed },
+  ]);
+  expect([status, calls]).toEqual(['active', ['a']]);
 });
 
 test('the suggested entry keeps the ID of an invocation', async () => {
