@@ -38,7 +38,7 @@ export class ActorClock {
     return getSystemOrigin() - this.#systemOrigin > TOLERANCE_MS;
   }
 
-  /** Returns how far `now()` can be behind. It is rounded down, and it lacks the latency of a response. */
+  /** Returns how far `now()` can be behind. It is rounded down, and it omits the latency of a response. */
   getMaxLagMs(): number {
     return 1 + Math.ceil(Math.max(0, this.#maxOrigin - this.#origin));
   }
