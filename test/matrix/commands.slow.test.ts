@@ -1,11 +1,11 @@
-// The cells of the matrix that start processes. See `matrix.test.ts` for the others.
+// The cells of the matrix that start processes. See `matrix.slow.test.ts` for the others.
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { chromiumPath, launchChromium } from '../support/pages/chromium.ts';
 import { createLab } from '../support/processes/lab-process.ts';
-import { isThorough, runs } from '../support/runs.ts';
+import { isThorough, runs, some } from '../support/runs.ts';
 import { isSupported, root, type Row, rows } from './rows.ts';
 
 const lab = createLab();
@@ -62,11 +62,11 @@ describe('real processes', () => {
   }
 
   // Raft needs enough CPU time to elect a leader, so these don't run concurrently.
-  it.each(rows.filter(isBuilt))('$name passes its workload', async (row) => {
+  it.each(some(rows.filter(isBuilt), 3))('$name passes its workload', async (row) => {
     expect(await runWorkload(row)).toMatch(/^VALID/m);
   });
 
-  it.concurrent.each(rows.filter((row) => !isBuilt(row)))(
+  it.concurrent.each(rows.filter((row, index) => !isBuilt(row) && (isThorough || index % 4 === 0)))(
     '$name passes its workload',
     async (row) => {
       expect(await runWorkload(row)).toMatch(/^VALID/m);

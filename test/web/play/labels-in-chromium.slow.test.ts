@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
 import { createLab } from '../../support/processes/lab-process.ts';
+import { some } from '../../support/runs.ts';
 import { findLabelOverlaps } from './overlaps.ts';
 
 const lab = createLab();
@@ -20,12 +21,17 @@ const sevenNodeScenario = '6|start+7;pass+50;deliver;ask+n0+write+x+7;deliver;pa
   });
   afterAll(() => browser?.close());
 
-  it.each([
-    ['lin-kv', 'lin-kv', 400, 860, false],
-    ['lin-kv', 'lin-kv', 1280, 800, true],
-    ['lin-kv', 'lin-kv', 1920, 1080, false],
-    ['simple-gossip', 'broadcast', 1280, 800, true],
-  ])(
+  it.each(
+    some(
+      [
+        ['simple-gossip', 'broadcast', 1280, 800, true],
+        ['lin-kv', 'lin-kv', 400, 860, false],
+        ['lin-kv', 'lin-kv', 1280, 800, true],
+        ['lin-kv', 'lin-kv', 1920, 1080, false],
+      ],
+      2,
+    ),
+  )(
     'do not overlap in any step of any scenario (%s, %s, %d × %d px, large: %s)',
     async (node, workload, width, height, isLarge) => {
       const file = join(lab.folder, `${node}.html`);
