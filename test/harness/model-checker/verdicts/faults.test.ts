@@ -5,7 +5,7 @@ import type { Bounds } from '../../../../src/harness/model-checker/bounds.ts';
 import { play, simulate } from '../../../../src/testing.ts';
 import { modelCheckMachine } from '../model-check-machine.ts';
 
-/* Pairs of a buggy and a fixed broadcast node, for the shapes that `cross-check.test.ts` lacks. */
+/* Pairs of a buggy and a fixed broadcast node, for the shapes that `cross-check.slow.test.ts` doesn't cover. */
 
 const workload = 'broadcast';
 const protocol = defineProtocol({
