@@ -7,10 +7,16 @@ const root = join(import.meta.dirname, '../..');
 /** Reads a file, given its path in the repository. */
 export const readPage = (path: string) => readFileSync(join(root, path), 'utf8');
 
-/** Returns the repository paths of the files under a directory that have the extension. */
+/**
+ * Returns the repository paths of the files under a directory that have the extension. It skips
+ * hidden directories, which other tests create and delete while this one runs.
+ */
 export function listFiles(directory: string, extension: string): string[] {
-  const files = readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' });
-  return files.filter((file) => file.endsWith(extension)).map((file) => join(directory, file));
+  return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) return entry.name.startsWith('.') ? [] : listFiles(path, extension);
+    return path.endsWith(extension) ? [path] : [];
+  });
 }
 
 /** The paths of all Markdown files in the repository. */
