@@ -14,10 +14,13 @@ describeInChromium('the player with a Python node', () => {
   let browser: Browser;
   let page: Page;
 
+  /** The player ignores input until the previous step has finished. */
+  const waitForStep = (choice: string) =>
+    page.locator('[aria-current]').getByText(choice, { exact: true }).waitFor();
   const choose = async (choice: string) => {
     await page.getByLabel('Type a step').fill(choice);
     await page.keyboard.press('Enter');
-    await page.locator('[aria-current]').getByText(choice, { exact: true }).waitFor();
+    await waitForStep(choice);
   };
   /** Waits for the reply to the last client request and returns the status text. */
   const waitForReply = async () => {
@@ -40,6 +43,7 @@ describeInChromium('the player with a Python node', () => {
     await choose('ask n0 broadcast 1');
     await choose('ask n0 broadcast 2');
     await page.getByRole('button', { name: 'Deliver n0 → n1 broadcast 2' }).click();
+    await waitForStep('deliver n0 n1 2');
     await page.getByRole('button', { name: 'Deliver n0 → n1 broadcast 1' }).click();
     // A process's state is not observable, so the sentence describes no state change.
     await page.getByRole('status').getByText('n1 receives “broadcast 1” from n0.').waitFor();
@@ -49,6 +53,7 @@ describeInChromium('the player with a Python node', () => {
 
   it('restarts the nodes and replays earlier steps when switching to a new branch', async () => {
     await page.getByRole('button', { name: 'deliver n0 n1 2', exact: true }).click();
+    await waitForStep('deliver n0 n1 2');
     await choose('drop n0 n1');
     await choose('ask n1 read');
     expect(await waitForReply()).toContain('n1 replies read_ok [2]');
