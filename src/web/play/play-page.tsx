@@ -152,8 +152,7 @@ function CommandInput({ player }: { player: Player }) {
       onSubmit={(event) => {
         event.preventDefault();
         if (text.trim() === '') return;
-        player.choose(text.trim());
-        setText('');
+        if (player.choose(text.trim())) setText('');
       }}
     >
       <label for="command">

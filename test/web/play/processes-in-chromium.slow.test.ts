@@ -68,4 +68,19 @@ describeInChromium('the player with a Python node', () => {
     await choose('ask n1 read');
     expect(await waitForReply()).toContain('n1 replies read_ok []');
   });
+
+  it('keeps a step that is submitted before the previous step has finished', async () => {
+    const input = page.getByLabel('Type a step');
+    await input.fill('kill n0');
+    // Both actions run in one task, so the server can't answer between them.
+    await input.evaluate(({ form }: HTMLInputElement) => {
+      document.querySelector<HTMLElement>('.controls button')?.click(); // Back
+      form?.requestSubmit();
+    });
+    await waitForStep('restart n1');
+    expect(await input.inputValue()).toBe('kill n0');
+    await input.press('Enter');
+    await waitForStep('kill n0');
+    expect(await input.inputValue()).toBe('');
+  });
 });
