@@ -72,10 +72,10 @@ describeInChromium('the player with a Python node', () => {
   it('keeps a step that is submitted before the previous step has finished', async () => {
     const input = page.getByLabel('Type a step');
     await input.fill('kill n0');
-    // Both actions run in one task, so the server can't answer between them.
-    await input.evaluate(({ form }: HTMLInputElement) => {
-      document.querySelector<HTMLElement>('.controls button')?.click(); // Back
-      form?.requestSubmit();
+    // Both actions run in one task, so the page can't receive the server's response between them.
+    await page.getByRole('button', { name: 'Back' }).evaluate((backButton: HTMLElement) => {
+      backButton.click();
+      document.querySelector<HTMLFormElement>('form.command')?.requestSubmit();
     });
     await waitForStep('restart n1');
     expect(await input.inputValue()).toBe('kill n0');
