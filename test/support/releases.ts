@@ -1,11 +1,15 @@
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe } from '@jest/globals';
 
 export const CURRENT_RELEASE = join(import.meta.dirname, '../..');
 
-/** The releases that can build durable actors, newest first. `.ci/build-releases` builds the first three. */
-const COMMITS = ['6514ef18', '2614882a', '9492943e', '49bed210', '5c75595b', '24877b0'];
+const COMMITS: string[] =
+  readFileSync(join(import.meta.dirname, 'releases.txt'), 'utf8').match(/^[0-9a-f]+/gm) ?? [];
+
+/** Returns whether `commit` is a listed release that is older than the release `other`. */
+export const isOlder = (commit: string, other: string) =>
+  COMMITS.indexOf(commit) > COMMITS.indexOf(other);
 
 /** A directory that has a built checkout of some releases, each named after its commit. */
 const { RELEASES } = process.env;
@@ -15,6 +19,10 @@ export const earlierReleases = COMMITS.map((commit) => ({
   commit,
   directory: resolve(RELEASES ?? '', commit),
 })).filter(({ directory }) => RELEASES && existsSync(join(directory, 'dist')));
+
+/** Returns the directory of a release, or an empty string if the release isn't built. */
+export const findRelease = (commit: string) =>
+  earlierReleases.find((release) => release.commit === commit)?.directory ?? '';
 
 /** The directory of the release that clusters upgrade from, or an empty string if there is none. */
 export const PREVIOUS_RELEASE = earlierReleases[0]?.directory ?? '';
