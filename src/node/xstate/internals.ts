@@ -58,6 +58,7 @@ export interface BuiltinActionFields {
   event?: unknown;
   to?: unknown;
   sendId?: unknown;
+  delay?: unknown;
   src?: unknown;
   actorRef?: unknown;
 }

@@ -1,22 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { createMachine, setup } from 'xstate';
-import {
-  findMissingActions,
-  createEmittedEventCheck,
-} from '../../../../src/node/runtime/host/machine-actor.ts';
-
-it('findMissingActions finds unimplemented actions in exit actions and delayed transitions', () => {
-  const machine = setup({ actions: { tell: () => {} } }).createMachine({
-    entry: ['tell', () => {}],
-    on: { ask: { actions: 'tell' } },
-  });
-  expect(findMissingActions(machine)).toEqual([]);
-  const misspelled = createMachine({
-    initial: 'waiting',
-    states: { waiting: { exit: { type: 'tel' }, after: { 100: { actions: 'tellAll' } } } },
-  });
-  expect(findMissingActions(misspelled)).toEqual(['tel', 'tellAll']);
-});
+import { createEmittedEventCheck } from '../../../../src/node/runtime/host/machine-actor.ts';
 
 it('createEmittedEventCheck warns once for each unknown emitted event type', () => {
   const logged: string[] = [];

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
+import { listTransitions } from '../../../../node/statechart/walk.ts';
 import { getStateNodesById, isStateMachine } from '../../../../node/xstate/internals.ts';
 
 /**
@@ -9,6 +10,8 @@ import { getStateNodesById, isStateMachine } from '../../../../node/xstate/inter
  * It omits all other values, because a value can come from the environment, and processes that run
  * the same file must get the same digest. It also omits `migrate` and `renamed`, so that adding them
  * for a rollback does not make an old definition look new.
+ *
+ * Stored format: digests are compared across builds, so the text that is hashed must never change.
  */
 export function getDefinitionDigest(root: AnyStateMachine): string {
   const machines = [root];
@@ -46,12 +49,10 @@ function describeState(state: AnyStateNode, describeChild: ChildDescriber): unkn
   const describeAll = (code: unknown) =>
     [code ?? []].flat().map((part) => describeCode(part, describeChild));
   const { entry, exit, invoke, output } = state.config;
-  const transitions = [...state.transitions.values(), state.always ?? []]
-    .flat()
-    .map(({ eventType = '', target, guard, actions }) => ({
-      type: eventType.replace(GENERATED_EVENT_TYPE, '$1'),
-      code: JSON.stringify([target?.map(({ id }) => id), describeAll(guard), describeAll(actions)]),
-    }));
+  const transitions = listTransitions(state).map(({ eventType = '', target, guard, actions }) => ({
+    type: eventType.replace(GENERATED_EVENT_TYPE, '$1'),
+    code: JSON.stringify([target?.map(({ id }) => id), describeAll(guard), describeAll(actions)]),
+  }));
   const delayed = transitions.filter(({ type }) => type === 'xstate.after');
   return [
     state.id,

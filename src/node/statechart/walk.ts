@@ -1,0 +1,112 @@
+import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
+import {
+  type BuiltinActionFields,
+  type CompositeGuardFields,
+  isStateMachine,
+} from '../xstate/internals.ts';
+
+/** A section of `setup()`. */
+export type ImplementationKind = 'actions' | 'guards' | 'delays' | 'actors';
+
+/** One use of an action, a guard, a delay, or actor logic in a machine. */
+export interface MachinePart {
+  kind: ImplementationKind;
+  state: AnyStateNode;
+  /** The name in `setup()`, or `undefined` for inline code. */
+  name: string | undefined;
+  /** `undefined` if `setup()` doesn't define the name. */
+  implementation: unknown;
+  /** Whether the part is an argument of another part, such as an operand of `and()`. */
+  isArgument: boolean;
+}
+
+/** Returns a state and its descendants in document order. */
+export function listStates(state: AnyStateNode): AnyStateNode[] {
+  return [state, ...Object.values<AnyStateNode>(state.states).flatMap(listStates)];
+}
+
+/**
+ * Returns a state's `on`, `onDone`, `invoke`, `after`, and `always` transitions. The root also has
+ * every `route`. Stored digests and history entries depend on the contents and order of this list.
+ */
+export function listTransitions({ transitions, always }: AnyStateNode): AnyTransitionDefinition[] {
+  return [...transitions.values(), always ?? []].flat();
+}
+
+/**
+ * Returns every action, guard, delay, and actor that a machine's states use, including the arguments
+ * of built-in actions and guards. It can't see inside a function, such as that of `enqueueActions`.
+ */
+export function listParts(machine: AnyStateMachine): MachinePart[] {
+  return listStates(machine.root).flatMap((state) => {
+    const transitions = listTransitions(state);
+    // `state.initial` would throw for an invalid target, which XState reports only on entry.
+    const { initial, invoke = [] } = state.config;
+    const actions = [
+      state.entry, // Includes a delayed `raise` for each `after`.
+      Object(initial).actions,
+      ...transitions.map((transition) => transition.actions),
+      state.exit,
+    ];
+    return [
+      ...actions.flat().flatMap((action) => resolvePart('actions', action, state)),
+      ...transitions.flatMap(({ guard }) => resolvePart('guards', guard, state)),
+      ...[invoke].flat().flatMap(({ src }) => resolvePart('actors', src, state)),
+    ];
+  });
+}
+
+/** @param outer the implementations that enclose the reference, because a guard can name itself */
+function resolvePart(
+  kind: ImplementationKind,
+  reference: unknown,
+  state: AnyStateNode,
+  outer: readonly unknown[] = [],
+): MachinePart[] {
+  if (!reference) return [];
+  const hasParams = typeof reference === 'object' && kind !== 'actors';
+  const type = hasParams ? (reference as { type?: unknown }).type : reference;
+  const name = typeof type === 'string' ? type : undefined;
+  const implementation = name === undefined ? reference : state.machine.implementations[kind][name];
+  if (outer.includes(implementation)) return [];
+  return [
+    { kind, state, name, implementation, isArgument: outer.length > 0 },
+    ...listArguments(kind, implementation).flatMap(([argumentKind, argument]) =>
+      resolvePart(argumentKind, argument, state, [...outer, implementation]),
+    ),
+  ];
+}
+
+function listArguments(kind: ImplementationKind, code: unknown): [ImplementationKind, unknown][] {
+  if (kind === 'guards') {
+    // A guard in `setup()` can be a reference to another guard.
+    const operands = typeof code === 'function' ? (code as CompositeGuardFields).guards : [code];
+    return (operands ?? []).map((operand) => ['guards', operand]);
+  }
+  if (kind !== 'actions' || !('resolve' in Object(code))) return [];
+  const { delay, src } = code as BuiltinActionFields;
+  return [
+    ['delays', delay],
+    ['actors', src],
+  ];
+}
+
+/**
+ * Returns a machine and every machine that it declares in `setup()`, invokes, or spawns, recursively.
+ *
+ * @param shouldFollow selects the parts that count as children
+ */
+export function listMachines(
+  root: AnyStateMachine,
+  shouldFollow = (_part: MachinePart) => true,
+): AnyStateMachine[] {
+  const found = new Set<AnyStateMachine>();
+  const visit = (logic: unknown) => {
+    if (!isStateMachine(logic) || found.has(logic)) return;
+    found.add(logic);
+    Object.values(logic.implementations.actors).forEach(visit);
+    for (const { implementation } of listParts(logic).filter(shouldFollow)) visit(implementation);
+  };
+  visit(root);
+  return [...found];
+}

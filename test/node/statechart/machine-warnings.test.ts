@@ -1,0 +1,95 @@
+import { expect, it } from '@jest/globals';
+import * as xstate from 'xstate';
+import { startActors } from 'maelstate/testing';
+import { getMachineWarnings } from '../../../src/node/statechart/machine-warnings.ts';
+
+const { and, createMachine, fromPromise, not, or, raise, sendTo, spawnChild } = xstate as any;
+const src = fromPromise(async () => {});
+const nested = { initial: 'a', states: { a: {} } };
+
+type Wrapper = (part: any) => any;
+
+/** Each function puts a transition in a state. */
+const transitionSites: Wrapper[] = [
+  (transition) => ({ on: { go: [{ guard: () => false }, transition] } }),
+  (transition) => ({ always: transition }),
+  (transition) => ({ after: { 5: transition } }),
+  (transition) => ({ ...nested, onDone: transition }),
+  (transition) => ({ id: 'routed', route: transition }),
+  ...['onDone', 'onError', 'onSnapshot'].map((key): Wrapper => (transition) => ({
+    invoke: { src, [key]: transition },
+  })),
+];
+const actionSites: Wrapper[] = [
+  (entry) => ({ entry }),
+  (exit) => ({ exit: [exit, exit] }),
+  (actions) => ({ ...nested, initial: { target: 'a', actions } }),
+  ...transitionSites.map(
+    (site): Wrapper =>
+      (actions) =>
+        site({ actions }),
+  ),
+];
+const childSites: Wrapper[] = [
+  (machine) => machine,
+  (machine) => createMachine({ invoke: [{ src: machine }, { src: machine }] }),
+  (machine) => createMachine({}, { actors: { machine } }),
+  (machine) => createMachine({ entry: spawnChild(machine) }),
+];
+
+const withActions = (...actions: unknown[]) => actionSites.flatMap((site) => actions.map(site));
+const withGuards = (...guards: unknown[]) =>
+  transitionSites.flatMap((site) => guards.map((guard) => site({ guard })));
+const implementations = {
+  actions: { later: raise({ type: 'go' }, { delay: 'typo' }), start: spawnChild('typo') },
+  guards: { alias: 'typo', circular: or(['typo', 'circular']) },
+};
+const define = (state: object) =>
+  createMachine({ id: 'order', initial: 'open', states: { open: state } }, implementations);
+
+it.each([
+  ['Action', 'actions', () => {}, withActions('typo', { type: 'typo', params: 1 })],
+  [
+    'Guard',
+    'guards',
+    () => true,
+    withGuards('typo', not(and([{ type: 'typo' }])), 'alias', 'circular'),
+  ],
+  [
+    'Delay',
+    'delays',
+    0,
+    [{ after: { typo: {} } }, ...withActions('later', sendTo('a', {}, { delay: 'typo' }))],
+  ],
+  [
+    'Actor',
+    'actors',
+    src,
+    [{ invoke: { src: 'typo' } }, ...withActions('start', spawnChild('typo'))],
+  ],
+])(
+  '%s without an implementation gets one warning wherever it is used',
+  (noun, kind, typo, states) => {
+    for (const machine of states.map(define)) {
+      for (const toRoot of childSites) {
+        expect(getMachineWarnings(toRoot(machine))).toEqual([
+          expect.stringMatching(`^${noun} "typo" is not implemented.*"order".*${kind}`),
+        ]);
+        expect(getMachineWarnings(toRoot(machine.provide({ [kind]: { typo } })))).toEqual([]);
+      }
+    }
+  },
+);
+
+it('cond gets a warning in every kind of transition', () => {
+  for (const site of transitionSites)
+    expect(getMachineWarnings(define(site({ cond: 'isPaid' })))).toEqual([
+      expect.stringContaining('Rename "cond" to "guard"'),
+    ]);
+});
+
+it('a service warns once, however many actors it runs', async () => {
+  const orders = startActors(define({ on: { pay: { actions: 'typo' } } }));
+  for (const id of ['1', '2']) await orders.send(id, { type: 'pay' });
+  expect(orders.logs.filter((line) => line.includes('"typo"'))).toHaveLength(1);
+});
