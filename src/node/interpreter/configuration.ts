@@ -1,4 +1,5 @@
-import { type AnyEventObject, type AnyStateNode, assertEvent, type StateValue } from 'xstate';
+import type { AnyEventObject, AnyStateNode, StateValue } from 'xstate';
+import { matchesDescriptor } from '../statechart/events.ts';
 import { isTransitionEnabled, evaluateGuard } from './steps/guards.ts';
 import type { Completion } from './plan/microstep-plan.ts';
 import { getProperAncestors, isAtomicStateNode } from './plan/tree.ts';
@@ -177,25 +178,10 @@ function buildCandidateTree(
 function getCandidates(node: AnyStateNode, eventType: string): readonly Transition[] {
   const { transitions } = node as unknown as StateNodeTransitions;
   const wildcards = [...transitions.keys()]
-    .filter((descriptor) => descriptor !== eventType && matchesWildcard(eventType, descriptor))
+    .filter((descriptor) => descriptor !== eventType && matchesDescriptor(descriptor, eventType))
     .toSorted((a, b) => b.length - a.length);
   const exact = transitions.get(eventType) ?? [];
   return [...exact, ...wildcards.flatMap((descriptor) => transitions.get(descriptor) ?? [])];
-}
-
-/**
- * Returns whether an event type matches a wildcard such as `*` or `mouse.*`. Delegates to
- * `assertEvent`, which also warns about invalid wildcards.
- */
-function matchesWildcard(eventType: string, descriptor: string): boolean {
-  if (descriptor === '*') return true;
-  if (!descriptor.endsWith('.*')) return false;
-  try {
-    assertEvent({ type: eventType }, descriptor);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function getAlwaysTransitions(node: AnyStateNode): readonly Transition[] {

@@ -1,3 +1,4 @@
+import { matchesDescriptor } from '../../node/statechart/events.ts';
 import { type Chart, DURATION_UNITS_MS } from '../../node/statechart/chart.ts';
 import { listChartTransitions } from '../inspect/records/event-labels.ts';
 import { ANY_CONTEXT_PATH, type ConsoleRoute } from './use-route.ts';
@@ -12,7 +13,9 @@ export function filterHandledEvents(
   events: readonly string[],
 ): string[] {
   const activeTransitions = listChartTransitions(chart).filter(({ source }) => active.has(source));
-  return events.filter((event) => activeTransitions.some(({ trigger }) => trigger === event));
+  return events.filter((event) =>
+    activeTransitions.some(({ trigger }) => matchesDescriptor(trigger, event)),
+  );
 }
 
 /** The display label for each actor status, most urgent first. */

@@ -62,7 +62,8 @@ export function removeMutants(): void {
 function copyModule(name: string): string {
   const directory = join(mutants, name.replaceAll(/\W+/g, '-'));
   cpSync(join(sources, 'interpreter'), join(directory, 'fast'), { recursive: true });
-  cpSync(join(sources, 'xstate'), join(directory, 'xstate'), { recursive: true });
+  for (const dependency of ['statechart', 'xstate'])
+    cpSync(join(sources, dependency), join(directory, dependency), { recursive: true });
   return directory;
 }
 

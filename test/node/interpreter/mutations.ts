@@ -14,8 +14,8 @@ export const mutations: readonly Mutation[] = [
   {
     feature: 'partial wildcards',
     file: 'configuration.ts',
-    find: "if (!descriptor.endsWith('.*')) return false;",
-    put: 'return false;',
+    find: 'matchesDescriptor(descriptor, eventType)',
+    put: "descriptor === '*'",
   },
   {
     feature: 'order of wildcards',

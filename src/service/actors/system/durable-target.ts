@@ -1,11 +1,12 @@
 import { inspect } from 'node:util';
 import type { AnyEventObject } from 'xstate';
+import { isXStateEvent, machineDefinesEvent } from '../../../node/statechart/events.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { getCurrentSnapshot } from '../../../node/xstate/actor-internals.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 import { parseActorReference, type Reference } from '../messaging/reference.ts';
 import { isActor } from './persisted-actor.ts';
-import { machineDefinesEvent, stringifyStateValue } from './states.ts';
+import { stringifyStateValue } from './states.ts';
 import type { SystemActor } from './system-actor.ts';
 
 /** Traffic counters keep machine names and event types forever, and a user can supply both. */
@@ -37,7 +38,7 @@ export function resolveDurableTarget(
   // If the target is undefined, XState sends the event to the sender.
   if (
     isItself &&
-    (type.startsWith('xstate.') || !isStateMachine(logic) || machineDefinesEvent(logic, type))
+    (isXStateEvent(type) || !isStateMachine(logic) || machineDefinesEvent(logic, type))
   )
     return undefined;
   const problem = isItself

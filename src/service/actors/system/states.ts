@@ -1,4 +1,4 @@
-import { type AnyStateMachine, type AnyStateNode, pathToStateValue, type StateValue } from 'xstate';
+import { type AnyStateMachine, pathToStateValue, type StateValue } from 'xstate';
 
 const tagsByMachine = new WeakMap<AnyStateMachine, Map<string, readonly string[] | undefined>>();
 
@@ -39,39 +39,6 @@ export function getActorStatus(
 ): string {
   const isWaiting = waits !== undefined || !getStateTags(machine, value);
   return status === 'active' && isWaiting ? 'waiting' : status;
-}
-
-const eventTypesByMachine = new WeakMap<AnyStateMachine, readonly string[]>();
-
-/**
- * Returns the event types and wildcards that a machine declares. Unlike `machine.events`, the list
- * includes events that are only ignored, as in `on: { EVENT: {} }`.
- */
-export function listEventTypes(machine: AnyStateMachine): readonly string[] {
-  let types = eventTypesByMachine.get(machine);
-  if (!types) {
-    types = [...new Set([...machine.events, ...listDeclaredEvents(machine.root)])];
-    eventTypesByMachine.set(machine, types);
-  }
-  return types;
-}
-
-const listDeclaredEvents = ({ config, states }: AnyStateNode): string[] => [
-  ...Object.keys(config.on ?? {}),
-  ...Object.values(states).flatMap(listDeclaredEvents),
-];
-
-/**
- * Returns whether any state has a transition for an event type, including wildcards such as
- * `order.*`.
- */
-export function machineDefinesEvent(machine: AnyStateMachine, type: string): boolean {
-  return listEventTypes(machine).some(
-    (descriptor) =>
-      descriptor === type ||
-      descriptor === '*' ||
-      (descriptor.endsWith('.*') && type.startsWith(descriptor.slice(0, -1))),
-  );
 }
 
 /**

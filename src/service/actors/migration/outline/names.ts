@@ -1,3 +1,4 @@
+import { matchesAnyDescriptor } from '../../../../node/statechart/events.ts';
 import type { Renamed } from '../../machine-module.ts';
 import type { MachineOutline, StateElement, StateOutline } from './machine-outline.ts';
 import type { ElementKind } from './pair-elements.ts';
@@ -43,24 +44,12 @@ export function getElementAliases(
   return [...(name === undefined ? [] : [name]), ...others.filter(isFree)];
 }
 
-/**
- * Checks whether any state of a machine has a transition for an event type, including wildcards such as `order.*`.
- *
- * @param ignoreCatchAll don't count the `*` wildcard
- */
-export function handlesEvent(
+/** Returns whether any state of a machine version has a transition for an event type. */
+export const handlesEvent = (
   { events = [] }: MachineOutline,
   type: string,
-  { ignoreCatchAll = false } = {},
-): boolean {
-  return events.some((descriptor) => {
-    if (descriptor === '*') return !ignoreCatchAll;
-    return (
-      descriptor === type ||
-      (descriptor.endsWith('.*') && `${type}.`.startsWith(descriptor.slice(0, -1)))
-    );
-  });
-}
+  options?: { ignoreCatchAll: boolean },
+): boolean => matchesAnyDescriptor(events, type, options);
 
 /** The machine and state that a dotted name leads to. */
 export interface NamedLocation {

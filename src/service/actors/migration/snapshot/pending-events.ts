@@ -1,4 +1,5 @@
 import type { AnyStateMachine } from 'xstate';
+import { isWildcard, isXStateEvent } from '../../../../node/statechart/events.ts';
 import type { Renamed } from '../../machine-module.ts';
 import { type Reference, getRootActorSessionId } from '../../messaging/reference.ts';
 import type { Timer } from '../../system/persisted-actor.ts';
@@ -44,7 +45,7 @@ function migrateEventType(
   if (isHandled || !wasHandled) return type;
   const added = (next.events ?? []).filter((eventType) => !old.events?.includes(eventType));
   const candidates = added
-    .filter((eventType) => !eventType.endsWith('*'))
+    .filter((eventType) => !isWildcard(eventType))
     .map((eventType) => prefix + eventType);
   return new MigrationMismatchError(
     name,
@@ -106,7 +107,7 @@ export function migrateDelayedEvents(
   const getNewType = (type: string, target: string) => {
     const isDurableActor = target.startsWith('{');
     const change = changes.get(isDurableActor ? root : target);
-    if (!change || type.startsWith('xstate.')) return type;
+    if (!change || isXStateEvent(type)) return type;
     if (!isDurableActor) return migrateEventType(type, change);
     const { to } = JSON.parse(target) as { to: Reference };
     return to.machine === machineName ? migrateSentEventType(type, to, change) : type;
