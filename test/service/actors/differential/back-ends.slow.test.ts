@@ -87,6 +87,7 @@ const createShardedBackend = (postgres: string): Backend => ({
       start: (id, ...args) => findOwner(id).start(id, ...args),
       send: (id, ...args) => findOwner(id).send(id, ...args),
       get: (id) => (services[0] as unknown as Service).get(id),
+      history: (id) => (services[0] as unknown as Service).history(id),
       close,
     };
   },

@@ -27,7 +27,7 @@ function findField(
   // A concurrent event or a child can fail in another way before the actor does.
   if (xstate.failure || durable.failure)
     return xstate.failure && durable.failure ? undefined : 'failure';
-  const fields = ['root', 'children', 'taken', 'emitted', 'running'] as const;
+  const fields = ['root', 'children', 'taken', 'transitions', 'emitted', 'running'] as const;
   const field = fields.find((name) => String(xstate[name]) !== String(durable[name]));
   if (field) return field;
   const [expected = [], actual = []] = [xstate.records, durable.records];

@@ -43,6 +43,10 @@ test.each<[string, () => unknown]>([
         .mockImplementation((context) => context),
   ],
   [
+    'records no transitions',
+    () => jest.spyOn(ActorInterceptor.prototype, 'onMicrostep').mockReturnValue(),
+  ],
+  [
     'loses timers on restore',
     () => jest.spyOn(ActorTimerScheduler.prototype, 'restore').mockReturnValue(),
   ],

@@ -1,3 +1,5 @@
+import { describeHistory } from '../../../../src/service/actors/history/describe-history.ts';
+import type { HistoryRecord } from '../../../../src/service/actors/history/history-store.ts';
 import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
 import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
 import type { HostedActorsState } from '../../../../src/service/actors/stored-state.ts';
@@ -16,9 +18,12 @@ export const memoryBackend: Backend = {
       (state = actorStore.service.apply(state, { token: 0, ...command })
         .state as HostedActorsState);
     apply({ type: 'run', ...serializeMachineVersion(machine, {}) });
+    const unread: Record<string, HistoryRecord[]> = {};
     const keep: HostOptions['keep'] = async (change) => {
       await undefined;
       if (change) apply({ type: 'keep', changes: [change] });
+      if (change?.actor && change.happened)
+        (unread[change.id] ??= []).push({ events: change.happened, actor: change.actor });
     };
     const gracefulExits = { list: () => [], store: async () => {} };
     const environment = {
@@ -36,6 +41,7 @@ export const memoryBackend: Backend = {
         send: (id, event, { key }) =>
           host.serve({ type: 'send', id, event, key }) as Promise<{ taken: boolean }>,
         get: async (id) => toActorDetails(machine, state.actors.get(id) as PersistedActor),
+        history: async (id) => describeHistory(machine, unread[id]?.splice(0) ?? [], Infinity),
         close: async () => host.stop(),
       };
     };

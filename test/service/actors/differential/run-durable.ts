@@ -1,11 +1,14 @@
 import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import type { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
 import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
-import type { ActorDetails } from '../../../../src/service/actors/queries/follow-actor.ts';
+import type {
+  ActorDetails,
+  ActorHistory,
+} from '../../../../src/service/actors/queries/follow-actor.ts';
 import { ActorSystem } from '../../../../src/service/actors/system/actor-system.ts';
 import { normalize } from './build-logic.ts';
 import type { Case, Step } from './generate-case.ts';
-import { describeMachineState, flush, type Observation } from './run-xstate.ts';
+import { describeMachineState, describeTransition, flush, type Observation } from './run-xstate.ts';
 import { currentRequest, TestClock, World, worlds } from './world.ts';
 
 /** A running service, as a client sees it. */
@@ -13,6 +16,7 @@ export interface Service {
   start(id: string, input: { owner: string; path: string }): Promise<unknown>;
   send(id: string, event: AnyEventObject, options: { key: string }): Promise<{ taken: boolean }>;
   get(id: string): Promise<ActorDetails>;
+  history(id: string): Promise<ActorHistory>;
   close(): Promise<void>;
 }
 
@@ -48,7 +52,7 @@ export async function runDurable(
     const world = new World(clock);
     worlds.set(id, world);
     const lastTaken = undefined as { event: AnyEventObject; key: string } | undefined;
-    return { id, world, emitted: [] as string[], lastTaken };
+    return { id, world, emitted: [] as string[], lastTaken, seenVersions: new Set<number>() };
   });
   /** By actor ID. */
   const hosts = new Map<string, ActorHost>();
@@ -137,7 +141,7 @@ export async function runDurable(
   }
 
   async function observe(
-    { id, world, emitted }: (typeof actors)[0],
+    { id, world, emitted, seenVersions }: (typeof actors)[0],
     taken: boolean[] | Error,
   ): Promise<Observation> {
     if (!Array.isArray(taken)) return { failure: taken.message };
@@ -148,6 +152,10 @@ export async function runDurable(
     const paths = new Set(machines.map(({ context }: any) => context.path));
     const hasRunningParent = (path: string): boolean =>
       paths.has(path) && (path === '' || hasRunningParent(path.slice(0, path.lastIndexOf('/'))));
+    const entries = (await service.history(id)).entries.filter(
+      ({ version }) => !seenVersions.has(version),
+    );
+    for (const { version } of entries) seenVersions.add(version);
     return {
       root: describeMachineState(details),
       children: children
@@ -155,6 +163,9 @@ export async function runDurable(
         .map(describeMachineState)
         .toSorted(),
       taken,
+      transitions: entries
+        .flatMap(({ transitions }) => transitions)
+        .map(({ source, trigger, targets }) => describeTransition(source, trigger, targets)),
       emitted: emitted.splice(0),
       running: Array.from(world.running, ({ name }) => name).toSorted(),
       records: world.records.splice(0),

@@ -2,7 +2,7 @@ import { type AnyActorRef, type AnyStateMachine, createActor, isMachineSnapshot 
 import { isRunning } from '../../../../src/node/xstate/actor-internals.ts';
 import { getActiveStateNodes } from '../../../../src/node/xstate/internals.ts';
 import { describeValue, normalize } from './build-logic.ts';
-import type { Case } from './generate-case.ts';
+import { type Case, EVENT_TYPES } from './generate-case.ts';
 import { bindContext, currentRequest, type Invocation, TestClock, World, worlds } from './world.ts';
 
 /** The values to compare after the start and after each step. */
@@ -12,6 +12,8 @@ export interface Observation {
   root?: string;
   children?: string[];
   taken?: boolean[];
+  /** The transitions of the root. A durable actor reports them in its history. */
+  transitions?: string[];
   emitted?: string[];
   running?: string[];
   records?: World['records'];
@@ -28,6 +30,12 @@ export function describeMachineState({ value, status, output, context }: any): s
   const { path, count, digest, log } = context;
   return JSON.stringify({ path, value: describeValue(value), status, output, count, log, digest });
 }
+
+/** Omits the triggers that the history shows as a label instead of an event type. */
+export const describeTransition = (source: string, trigger: string, targets: string[]) =>
+  `${source} -${EVENT_TYPES.includes(trigger) ? trigger : ''}-> ${targets}`;
+
+const getPath = ({ path }: { path: string[] }) => path.join('.');
 
 /** Waits for all pending microtasks. */
 export const flush = () => new Promise<void>((resolve) => setImmediate(resolve));
@@ -129,11 +137,16 @@ export async function runXState(
   worlds.set('xstate', world);
   let excuse: Excuse | undefined;
   const created = new Set<AnyActorRef>();
+  const transitions: string[] = [];
   const root = createActor(machine, {
     input: { owner: 'xstate', path: '' },
     clock,
     inspect: (event) => {
       if (event.type === '@xstate.actor') created.add(event.actorRef as AnyActorRef);
+      if (event.type === '@xstate.microstep' && event.actorRef.sessionId === event.rootId) {
+        for (const { source, eventType, target = [] } of event._transitions)
+          transitions.push(describeTransition(getPath(source), eventType, target.map(getPath)));
+      }
       if (
         event.type === '@xstate.snapshot' &&
         event.snapshot.status === 'active' &&
@@ -159,8 +172,11 @@ export async function runXState(
     currentRequest.run(request, () => {
       const before = root.getSnapshot();
       if (before.status !== 'active') return false;
+      const { length } = transitions;
       root.send({ type, value: request });
-      return root.getSnapshot().context.count > before.context.count;
+      const isTaken = root.getSnapshot().context.count > before.context.count;
+      if (!isTaken) transitions.length = length; // An ignored event has no history entry.
+      return isTaken;
     });
 
   const results = [];
@@ -196,6 +212,7 @@ export async function runXState(
             root: describeMachineState(snapshot),
             children: children.filter(isMachineSnapshot).map(describeMachineState).toSorted(),
             taken,
+            transitions: transitions.splice(0),
             emitted: emitted.splice(0),
             running: Array.from(world.running, ({ name }) => name).toSorted(),
             records: world.records.splice(0),
