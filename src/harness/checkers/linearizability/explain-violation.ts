@@ -1,6 +1,7 @@
 import { formatWordList } from '../../utils/format.ts';
 import { SearchLimitError } from './search-limits.ts';
 import { type Model, type TimedOperation, REFUSED } from './model.ts';
+import { describeState } from './model-values.ts';
 import {
   type PartialLinearization,
   type OperationIndex,
@@ -95,10 +96,6 @@ function findLongestOrder(stuck: readonly PartialLinearization[]): OperationInde
     .slice(0, MAX_ORDERS)
     .map((configuration) => reconstructLinearization(configuration));
   return orders.reduce((longest, order) => (order.length > longest.length ? order : longest));
-}
-
-function describeState(model: Model, state: unknown): string {
-  return model.describeState?.(state) ?? JSON.stringify(state);
 }
 
 /**

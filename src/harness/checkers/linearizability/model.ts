@@ -8,8 +8,8 @@
 export const REFUSED: unique symbol = Symbol.for('maelstate.refused') as never;
 
 /**
- * The sequential specification that a history is checked against. Inputs and outputs must be JSON
- * values, and so must states unless the model defines `stateKey`. `step` must not mutate its
+ * The sequential specification that a history is checked against. States, inputs, and outputs are
+ * compared by their contents, and can contain a `Map` or a `Set`. `step` must not mutate its
  * arguments.
  *
  * @example
@@ -40,7 +40,11 @@ export interface Model<State = unknown, Input = unknown, Output = unknown> {
    * independent, because each is checked separately. By default, there is one partition.
    */
   partition?(input: Input): string | number;
-  /** Returns a key that uniquely identifies a state. Defaults to the state's canonical JSON. */
+  /**
+   * Returns a key that uniquely identifies a state. By default, the order of a `Map` or `Set`
+   * matters, and objects with private fields are all different. A key that ignores irrelevant
+   * differences speeds up the search.
+   */
   stateKey?(state: State): string | number;
   /**
    * Returns whether `other` can never be accepted at any point after `applied`. This optional hint

@@ -2,6 +2,7 @@ import type { HistoryOperation } from '../../history/operation-tracker.ts';
 import type { TimelineBar, TimelineDiagramData } from '../anomaly-diagram.ts';
 import type { LinearizabilityViolation } from './explain-violation.ts';
 import { type Model, REFUSED, type TimedOperation } from './model.ts';
+import { describeState } from './model-values.ts';
 import type { OperationIndex } from './linearization-search.ts';
 
 /** A history operation and the corresponding model call. */
@@ -77,7 +78,7 @@ function findStateProducers(
   const getCall = (index: OperationIndex) => (calls[index] as ModelCall).call;
   const step = (state: unknown, index: OperationIndex) =>
     model.step(state, getCall(index).input, getCall(index).output);
-  const formatState = (state: unknown) => model.describeState?.(state) ?? JSON.stringify(state);
+  const formatState = (state: unknown) => describeState(model, state);
   const last = order.reduce((state, { operation }) => step(state, operation), model.initial);
   const reached = new Map([[formatState(last), { state: last, by: [] as OperationIndex[] }]]);
   // Breadth-first search: the iterator also visits entries added during the loop.
