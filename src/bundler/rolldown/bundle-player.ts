@@ -10,6 +10,8 @@ export interface PlayerBundleInput {
   name: string;
   /** Absolute path of the node module, or `undefined` if the node is an executable. */
   module: string | undefined;
+  /** The name under which the module exports the node. Defaults to `default`. */
+  exportName?: string | undefined;
   /** The node's options that differ from their defaults. */
   options: Record<string, unknown> | undefined;
   /** A built-in workload name, or the absolute path of a workload module. */
@@ -48,7 +50,7 @@ export async function bundlePlayer(input: PlayerBundleInput): Promise<string> {
   const entry = [
     module === undefined
       ? 'const played = {};'
-      : `import node, * as all from ${toLiteral(module)}; const played = { module: { ...all, default: node } };`,
+      : `import * as all from ${toLiteral(module)}; const played = { module: { ...all, default: all[${toLiteral(input.exportName ?? 'default')}] } };`,
     `import { showPlayer } from ${toLiteral(playerFile)};`,
     isCustomWorkload
       ? `import own from ${toLiteral(workload.file)}; const workload = { ...own, module: ${toLiteral(getRelativeImportPath(module ?? '', workload.file))} };`

@@ -172,11 +172,18 @@ function CommandInput({ player }: { player: Player }) {
 
 /** Renders buttons that copy the run as a link, a script, or a test. */
 function CopyRunButtons({ player }: { player: Player }) {
-  const { file, options, settings, subject, workload, branches } = player;
+  const { file, exportName, options, settings, subject, workload, branches } = player;
   const { choices, at } = branches;
   const executedSteps = choices.slice(0, at);
   const hasView = subject?.view !== undefined;
-  const test = { file, workload: workload.module ?? workload.name, hasView, options, settings };
+  const test = {
+    file,
+    exportName,
+    workload: workload.module ?? workload.name,
+    hasView,
+    options,
+    settings,
+  };
   return (
     <section aria-labelledby="copies">
       <h2 id="copies">Copy this run</h2>
