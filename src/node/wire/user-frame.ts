@@ -27,6 +27,17 @@ export function describeThrown(error: unknown): string {
   return [formatThrown(error), ...listUserFrames(error)].join('\n');
 }
 
+/** Splits a description that ends with stack frames into a one-line message and those frames. */
+export function splitDescription(description: string): { message: string; frames: string[] } {
+  const lines = description.split('\n');
+  const frames = lines.splice(lines.findLastIndex((line) => !/^\s+at /.test(line)) + 1);
+  const message = lines
+    .map((line) => line.trim())
+    .filter(Boolean)
+    .join(' ');
+  return { message, frames: frames.filter(isUserFrame) };
+}
+
 /** Returns the `file:line` of one line of a stack trace, or `undefined` if it isn't a frame. */
 export function getFrameLocation(line: string): string | undefined {
   const { named, bare } = FRAME.exec(line)?.groups ?? {};

@@ -79,7 +79,7 @@ function createLoopError(states: ReadonlySet<AnyStateNode>, count: number): Erro
   const names = ids.toSorted().slice(0, MAX_NAMED_STATES).join(', ');
   const error = new Error(
     `Infinite loop in ${ids.length === 1 ? 'state' : 'states'} ${names}` +
-      `${omitted > 0 ? ` and ${omitted} more` : ''}: the machine never reaches a stable state\n` +
+      `${omitted > 0 ? ` and ${omitted} more` : ''}: the machine never reaches a stable state. ` +
       `It was stopped after ${count} microsteps. ` +
       'Check for a cycle of `always` transitions, raised events, or events between actors. ' +
       'Break the cycle with a guard or an `after` delay. ' +
