@@ -1,5 +1,6 @@
 import type { PausableTimer } from '../cluster/time/pausable-clock.ts';
 import type { Finding } from '../checkers/finding.ts';
+import type { Level } from '../../node/api/log.ts';
 import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
 
 /** A node that a `Stepper` controls: either an in-process state machine or an external process. */
@@ -37,7 +38,7 @@ export interface StepperNode {
 interface StepperEnvironment {
   soon(callback: () => void): void;
   send(message: Message): void;
-  log(node: EndpointId, text: string): void;
+  log(node: EndpointId, text: string, level?: Level): void;
   /** Called when the node stops without being killed. */
   stopped(node: EndpointId, finding: Finding): void;
 }

@@ -1,4 +1,4 @@
-import { createWriteStream, type WriteStream } from 'node:fs';
+import { appendFileSync, closeSync, openSync } from 'node:fs';
 
 /**
  * The log retains this many bytes from the start of stderr, and at least `TAIL_BYTES` from the end.
@@ -8,22 +8,22 @@ const TAIL_BYTES = 1024 * 1024;
 
 /**
  * Writes a node's stderr to a file, omitting the middle of very long output. A restarted node
- * appends to the same file.
+ * appends to the same file. Writes are synchronous, because the summary reads the file as soon as the
+ * test ends.
  */
 export class StderrLog {
-  readonly #file: WriteStream;
+  #file: number | undefined;
   #remainingHeadBytes = HEAD_BYTES;
   #tail: Buffer[] = [];
   #tailBytes = 0;
   #omittedBytes = 0;
 
   constructor(path: string) {
-    this.#file = createWriteStream(path, { flags: 'a' });
-    this.#file.on('error', () => {}); // The results writer reports a full disk.
+    ignoreDiskError(() => (this.#file = openSync(path, 'a')));
   }
 
   add(chunk: Buffer): void {
-    if (this.#remainingHeadBytes > 0) this.#file.write(chunk.subarray(0, this.#remainingHeadBytes));
+    if (this.#remainingHeadBytes > 0) this.#write(chunk.subarray(0, this.#remainingHeadBytes));
     const rest = chunk.subarray(this.#remainingHeadBytes);
     this.#remainingHeadBytes = Math.max(0, this.#remainingHeadBytes - chunk.length);
     if (rest.length === 0) return;
@@ -37,9 +37,22 @@ export class StderrLog {
   }
 
   /** Writes the buffered tail of the output and closes the file. */
-  close(): WriteStream {
-    if (this.#omittedBytes > 0) this.#file.write(`\n… ${this.#omittedBytes} bytes omitted …\n`);
-    for (const chunk of this.#tail) this.#file.write(chunk);
-    return this.#file.end();
+  close(): void {
+    if (this.#omittedBytes > 0) this.#write(`\n… ${this.#omittedBytes} bytes omitted …\n`);
+    for (const chunk of this.#tail) this.#write(chunk);
+    ignoreDiskError(() => this.#file !== undefined && closeSync(this.#file));
+    this.#file = undefined;
+  }
+
+  #write(data: Buffer | string): void {
+    ignoreDiskError(() => this.#file !== undefined && appendFileSync(this.#file, data));
+  }
+}
+
+function ignoreDiskError(access: () => void): void {
+  try {
+    access();
+  } catch {
+    // The results writer reports a full disk.
   }
 }

@@ -60,3 +60,8 @@ function wrap(line: string, width: number): string[] {
   }
   return [...lines, current];
 }
+
+/** Returns one row for each warning. */
+export function formatWarningRows(warnings: readonly string[]): Row[] {
+  return warnings.map((text) => ['warning', text, 'doubt']);
+}

@@ -1,6 +1,5 @@
 import type { AnyActor, StateValue } from 'xstate';
 import type { AnswerableRequest } from '../../api/events.ts';
-import type { Log } from '../../api/log.ts';
 import type { Body, EndpointId } from '../../wire/message.ts';
 import { formatStateSuffix } from './describe-failure.ts';
 import type { NodeEnvironment } from './node-environment.ts';
@@ -39,13 +38,13 @@ interface PendingRequest {
  */
 export class InboundRequests {
   readonly #now: () => number;
-  readonly #log: Log;
+  readonly #log: (text: string) => void;
   readonly #pending = new Map<string, PendingRequest>();
   readonly #loggedWarnings = new Set<string>();
   #current: AnswerableRequest | undefined;
   #nextScanAt = 0;
 
-  constructor(now: () => number, log: Log) {
+  constructor(now: () => number, log: (text: string) => void) {
     this.#now = now;
     this.#log = log;
   }
@@ -137,7 +136,7 @@ export class InboundRequests {
     const text = `Request "${type}" was handled${formatStateSuffix(state)} but never received a reply`;
     if (this.#loggedWarnings.has(text)) return;
     this.#loggedWarnings.add(text);
-    this.#log(`${text}. Check that every path through the machine sends a reply.`, 'warning');
+    this.#log(`${text}. Check that every path through the machine sends a reply.`);
   }
 }
 
