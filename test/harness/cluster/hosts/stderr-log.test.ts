@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,14 +8,14 @@ const folder = mkdtempSync(join(tmpdir(), 'node-log-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('StderrLog', () => {
-  it('keeps the start and end of a log that exceeds the size limit', async () => {
+  it('keeps the start and end of a log that exceeds the size limit', () => {
     const path = join(folder, 'n0.log');
     const log = new StderrLog(path);
     log.add(Buffer.from('first\n'));
     const mebibyte = Buffer.alloc(2 ** 20, '.');
     for (let count = 0; count < 70; count++) log.add(mebibyte);
     log.add(Buffer.from('\nlast'));
-    await once(log.close(), 'finish');
+    log.close();
     const text = readFileSync(path, 'latin1');
     expect([text.slice(0, 6), text.slice(-5)]).toEqual(['first\n', '\nlast']);
     expect(text).toContain('bytes omitted');
