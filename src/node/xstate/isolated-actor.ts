@@ -1,8 +1,15 @@
-import { Actor, type AnyStateMachine } from 'xstate';
+import { Actor, type AnyActor, type AnyStateMachine } from 'xstate';
 
-/** The private method of XState's actor system that generates session IDs. */
+/** The private methods of XState's actor system that an actor's constructor calls, in this order. */
 interface System {
   _bookId?: () => string;
+  _sendInspectionEvent(event: { actorRef: AnyActor }): void;
+}
+
+/** The options that an `IsolatedActor` accepts in addition to XState's. */
+export interface IsolatedActorOptions {
+  /** Called with the root and each descendant, before the actor takes its initial transition. */
+  onCreate?(actor: AnyActor): void;
 }
 
 /**
@@ -17,7 +24,21 @@ Object.defineProperty(IsolatedActor.prototype, 'system', {
   set(this: IsolatedActor, system: System | undefined) {
     if (!system) return;
     let count = 0;
-    if (system._bookId) system._bookId = () => `x:${count++}`;
+    const onCreate = (actor: AnyActor) => (this.options as IsolatedActorOptions).onCreate?.(actor);
+    system._bookId &&= () => {
+      interceptNextInspection(system, onCreate);
+      return `x:${count++}`;
+    };
     Object.defineProperty(this, 'system', { value: system, writable: true, enumerable: true });
   },
 });
+
+/** Intercepts only the event that announces a new actor, so that later events cost nothing extra. */
+function interceptNextInspection(system: System, onCreate: (actor: AnyActor) => void): void {
+  const { _sendInspectionEvent: inspect } = system;
+  system._sendInspectionEvent = (event) => {
+    system._sendInspectionEvent = inspect;
+    onCreate(event.actorRef);
+    inspect(event);
+  };
+}
