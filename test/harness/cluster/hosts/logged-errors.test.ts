@@ -101,7 +101,7 @@ it.each([
   [
     'a multiline JavaScript error',
     missingModule,
-    "Error: Cannot find module 'absent'",
+    "Error: Cannot find module 'absent' Require stack: - /home/me/mine.cjs",
     ['    at Object.<anonymous> (/home/me/mine.cjs:1:1)'],
   ],
   [
@@ -123,9 +123,9 @@ it.each([
   },
 );
 
-it('parseLoggedErrors keeps all frames if none is in user code, and ignores other log lines', () => {
+it('parseLoggedErrors keeps no frames if none is in user code, and ignores other log lines', () => {
   const [error] = parseLoggedErrors(python.replace('/home/me', '/usr/lib/python3.11'));
-  expect(error?.where).toHaveLength(4);
+  expect(error?.where).toEqual([]);
   expect(parseLoggedErrors('no answer to {"type":"error"}\nError 20: no such key\n')).toEqual([]);
 });
 

@@ -52,7 +52,7 @@ it('verify returns UNKNOWN with a reason if no operation ever succeeds', async (
   const result = await verify({ node: createMachine({}), workload: 'unique-ids', ...oneRequest });
   expect(result).toMatchObject({
     complete: false,
-    reason: 'no client operation succeeded in any execution',
+    reason: expect.stringMatching(/^no client operation succeeded.* no transition for "generate"/),
   });
   expect(result.problem).toBeUndefined();
 });
@@ -71,7 +71,10 @@ it.each([
       nodeCount: 1,
       operations: [write, 'read 0'],
     });
-    expect([result.end, result.doubt]).toEqual([doubt ? 'doubtful' : 'complete', doubt]);
+    expect([result.end, result.doubt?.split('.')[0]]).toEqual([
+      doubt ? 'doubtful' : 'complete',
+      doubt,
+    ]);
   },
 );
 

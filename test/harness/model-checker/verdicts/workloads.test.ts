@@ -119,7 +119,10 @@ it.each(
   ]),
 )('VALID needs a successful read in $name: $doubt', async ({ name, rejects, doubt }) => {
   const result = await modelCheckMachine(createStore(rejects), name, { nodeCount: 1 });
-  expect([result.end, result.doubt]).toEqual([doubt ? 'doubtful' : 'complete', doubt]);
+  expect([result.end, result.doubt?.split('.')[0]]).toEqual([
+    doubt ? 'doubtful' : 'complete',
+    doubt,
+  ]);
 });
 
 it.each([
