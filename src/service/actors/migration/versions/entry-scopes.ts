@@ -33,7 +33,8 @@ export function findEntryScope(name: string, version: ParsedVersion, all: Parsed
     entries.some(([key, target]) => {
       const { element: old, siblings: olds = [] } = resolveName(other.outline, key) ?? {};
       if (!old) return false;
-      const { next } = pairElements(kind as ElementKind, olds, news).get(old) ?? {};
+      // A dropped branch blocked actors in c53800a4, so an entry can be meant for only those actors.
+      const { next } = pairElements(kind as ElementKind, olds, news, false).get(old) ?? {};
       const hasMoved = old.name ? next?.name !== old.name : next !== news[olds.indexOf(old)];
       return !next || hasMoved || (other === previous && target === null && !isCopy(old, next));
     }),
