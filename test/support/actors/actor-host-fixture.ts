@@ -1,6 +1,7 @@
 import { type AnyStateMachine, SimulatedClock } from 'xstate';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
+import { listVersionsToRegister } from '../../../src/service/actors/migration/versions/marker-version.ts';
 import { serializeMachineVersion } from '../../../src/service/actors/migration/versions/versions.ts';
 import type { SharedLimits } from '../../../src/service/actors/host/host-environment.ts';
 import type { PromiseMetrics } from '../../../src/service/actors/host/effects/promise-metrics.ts';
@@ -116,12 +117,11 @@ export class ActorHostFixture {
     this.#clock = new SimulatedClock();
     this.#hasLostOwnership = false;
     this.isShuttingDown = false;
-    const version = {
-      type: 'run',
-      token: 0,
-      ...serializeMachineVersion(this.machine, this.module),
-    };
-    this.#state = actorStore.service.apply(this.#state, version).state as ReplicatedActorsState;
+    const own = serializeMachineVersion(this.machine, this.module);
+    for (const version of listVersionsToRegister(this.#state.charts, own)) {
+      const command = { type: 'run', token: 0, ...version };
+      this.#state = actorStore.service.apply(this.#state, command).state as ReplicatedActorsState;
+    }
     const host = new ActorHost({
       name: this.machine.id,
       machine: this.machine,

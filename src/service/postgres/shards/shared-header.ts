@@ -1,4 +1,5 @@
 import type { ActorStorage } from '../../actors/actor-storage.ts';
+import { listVersionsToRegister } from '../../actors/migration/versions/marker-version.ts';
 import { type Charts, registerChartVersion } from '../../actors/store/charts.ts';
 import { REQUIRE_FLUSH } from '../tables/lease.ts';
 import type { HeaderNotes } from '../tables/rows.ts';
@@ -13,7 +14,10 @@ export function registerMachineVersion(
 ): Charts {
   // 0 stands for an actor without a version number.
   const actors = used.map((chart) => (chart === 0 ? {} : { chart }));
-  return registerChartVersion(charts, machineVersion, actors);
+  let next = charts;
+  for (const version of listVersionsToRegister(charts, machineVersion))
+    next = registerChartVersion(next, version, actors);
+  return next as Charts;
 }
 
 /** Reads the machine's row and the header of each shard, in one snapshot. */

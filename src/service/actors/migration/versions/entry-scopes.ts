@@ -10,6 +10,7 @@ export interface ParsedVersion {
   outline: MachineOutline;
   renamed: Renamed;
   added: Renamed;
+  isMarker: boolean;
 }
 
 /**
