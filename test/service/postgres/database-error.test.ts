@@ -22,6 +22,17 @@ test.each([
   }
 });
 
+test.each([
+  ['ExecWithCheckOptions', true],
+  ['exec_stmt_raise', true],
+  ['aclcheck_error', false],
+])('SQLSTATE 42501 from the routine %s rejects a row: %s', (routine, isRowRejected) => {
+  for (const message of ['Zeile abgelehnt', 'row-level security']) {
+    const error = { code: '42501', severity: 'FEHLER', message, routine };
+    expect(new DatabaseError(error, true)).toMatchObject({ isRowRejected });
+  }
+});
+
 test('a network error whose code looks like an SQLSTATE has an unknown outcome', () => {
   expect(new DatabaseError({ code: 'EPIPE', message: 'write EPIPE' }, true)).toMatchObject(unknown);
 });

@@ -126,6 +126,38 @@ describeOnPostgres('when PostgreSQL rejects a commit', () => {
   });
 
   test.each([
+    ['a trigger', '', ''],
+    ['a deferred trigger', 'INITIALLY DEFERRED', ''],
+    ['a trigger that runs as another role', '', 'SECURITY DEFINER'],
+  ])(
+    'a policy behind %s rejects only its row, but a missing privilege is an outage',
+    async (_, timing, security) => {
+      const accounts = await start(account);
+      const role = security ? 'pg_monitor' : 'app';
+      await query(`CREATE TABLE @.audit (id text);
+      GRANT USAGE ON SCHEMA ${postgres.schema} TO ${role};
+      GRANT INSERT ON @.audit TO ${role};
+      ALTER TABLE @.audit ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY named ON @.audit WITH CHECK (id <> 'bad');
+      CREATE FUNCTION @.copy() RETURNS trigger LANGUAGE plpgsql ${security}
+        AS $$ BEGIN INSERT INTO @.audit VALUES (NEW.id); RETURN NEW; END $$;
+      ALTER FUNCTION @.copy OWNER TO ${role};
+      CREATE CONSTRAINT TRIGGER copy AFTER INSERT OR UPDATE ON @.actors ${timing}
+        FOR EACH ROW EXECUTE FUNCTION @.copy()`);
+      const deposit = async (id: string) =>
+        (await call(accounts, 'POST', `/account/${id}`, { type: 'deposit' })).status;
+      expect(await Promise.all(['a', 'bad', 'b'].map(deposit))).toEqual([200, 409, 200]);
+      await expect(accounts.send('bad', { type: 'deposit' }, { key: 'k' })).rejects.toMatchObject({
+        reason: 'abort',
+      });
+      expect((await call(accounts, 'GET', '/ready')).status).toBe(200);
+      expect(await query('SELECT id FROM @.audit ORDER BY id')).toEqual([{ id: 'a' }, { id: 'b' }]);
+      await query(`REVOKE INSERT ON @.audit FROM ${role}`);
+      expect(await deposit('a')).toBe(503);
+    },
+  );
+
+  test.each([
     ["a promise's result", 3],
     ['other events', 150],
   ])('events that queue behind %s on a locked row get 503 and have no effect', async (_, count) => {

@@ -71,7 +71,40 @@ BEGIN
     ${schema}.idempotency_keys IN ROW EXCLUSIVE MODE;
   PERFORM FROM ${schema}.machines WHERE machine = p_lease AND owner = p_owner AND seq = p_seq;
   IF NOT FOUND THEN RETURN '{"stage":"fenced"}'; END IF;
-  stage := 'rows';
+  stage := 'rows';${buildRowWrites(schema, `RETURN json_build_object('duplicates', duplicates)`)}
+  stage := 'lease';
+  PERFORM set_config('lock_timeout', '${LOCK_TIMEOUT_MS}', true);
+  UPDATE ${schema}.machines SET seq = seq + 1, lease_until = p_lease_until, clock = p_clock,
+    token = coalesce((changes->>'token')::bigint, token), header = coalesce(changes->>'header', header)
+  WHERE machine = p_lease AND owner = p_owner AND seq = p_seq;
+  IF FOUND AND NOT changes ? 'isProbe' THEN RETURN '{}'; END IF;
+  stage := CASE WHEN FOUND THEN 'probed' ELSE 'fenced' END;
+  RAISE EXCEPTION 'rolled back';
+EXCEPTION WHEN OTHERS OR query_canceled THEN
+  RETURN json_build_object('stage', stage, 'code', SQLSTATE, 'message', SQLERRM);
+END $function$;`;
+
+/**
+ * Returns a statement for `Database.dryRun` that writes the same rows as `write_changes`, but doesn't
+ * catch errors. It always fails, which releases its locks even if this process is paused.
+ */
+export const buildDryRun = (schema: string) => `
+DO $dry_run$
+DECLARE
+  args jsonb := current_setting('maelstate.data');
+  p_machine text := args->>0;
+  p_lease text := args->>1;
+  p_seq bigint := args->>2;
+  p_clock float8 := args->>3;
+  changes jsonb := (args->>4)::jsonb;
+  duplicates json;
+  name text;
+BEGIN${buildRowWrites(schema, `RAISE EXCEPTION 'rolled back'`)}
+  RAISE EXCEPTION 'rolled back';
+END $dry_run$`;
+
+/** @param onDuplicates the statement to run if an idempotency key is already stored */
+const buildRowWrites = (schema: string, onDuplicates: string) => `
   PERFORM set_config('lock_timeout', '${ROW_LOCK_TIMEOUT_MS}', true);
   IF changes ? 'keys' THEN
     SELECT json_agg(item->>0) INTO duplicates FROM jsonb_array_elements(changes->'keys') AS item
@@ -80,7 +113,7 @@ BEGIN
       CASE WHEN item->>5 IS NOT NULL THEN coalesce(
         (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>3),
         (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>5)) END);
-    IF duplicates IS NOT NULL THEN RETURN json_build_object('duplicates', duplicates); END IF;
+    IF duplicates IS NOT NULL THEN ${onDuplicates}; END IF;
     IF changes ? 'droppedKeys' THEN
       DELETE FROM ${schema}.entries WHERE machine = p_lease AND starts_with(data, changes->>'droppedKeys');
     END IF;
@@ -128,15 +161,4 @@ BEGIN
     INSERT INTO ${schema}.history SELECT p_machine, item->>0, (item->>1)::bigint,
       CASE p_lease WHEN p_machine THEN p_seq + 1 ELSE p_clock END, item->>2
     FROM jsonb_array_elements(changes->'history') AS item ON CONFLICT DO NOTHING;
-  END IF;
-  stage := 'lease';
-  PERFORM set_config('lock_timeout', '${LOCK_TIMEOUT_MS}', true);
-  UPDATE ${schema}.machines SET seq = seq + 1, lease_until = p_lease_until, clock = p_clock,
-    token = coalesce((changes->>'token')::bigint, token), header = coalesce(changes->>'header', header)
-  WHERE machine = p_lease AND owner = p_owner AND seq = p_seq;
-  IF FOUND AND NOT changes ? 'isProbe' THEN RETURN '{}'; END IF;
-  stage := CASE WHEN FOUND THEN 'probed' ELSE 'fenced' END;
-  RAISE EXCEPTION 'rolled back';
-EXCEPTION WHEN OTHERS OR query_canceled THEN
-  RETURN json_build_object('stage', stage, 'code', SQLSTATE, 'message', SQLERRM);
-END $function$;`;
+  END IF;`;

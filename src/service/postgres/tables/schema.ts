@@ -145,21 +145,6 @@ const buildPrivilegeChecks = (schema: string) =>
     .join('');
 
 /**
- * Returns whether a row-level security policy applies to this role. A row that violates a policy has
- * the same SQLSTATE as a missing privilege.
- *
- * @throws DatabaseError if the role lacks a privilege
- */
-export async function hasRowSecurity({ database, schema }: Tables): Promise<boolean> {
-  const [row] = await database.write<{ is_active: boolean }>(
-    `${buildPrivilegeChecks(schema)}
-     SELECT bool_or(row_security_active(name)) AS is_active FROM unnest($1::text[]) AS name`,
-    [Object.keys(WRITTEN_COLUMNS).map((table) => `${schema}.${table}`)],
-  );
-  return row?.is_active === true;
-}
-
-/**
  * Restoring a dump that predates the additions can replace the original tables and leave the added
  * ones. Their idempotency keys would then acknowledge requests whose effects are gone.
  *
