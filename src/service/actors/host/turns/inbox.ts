@@ -1,5 +1,5 @@
 import { type AsyncContext, captureContext } from '../../system/effects/async-context.ts';
-import type { EffectEvent } from '../../system/side-effects.ts';
+import { ACTOR_FAILURE_EVENT, type EffectEvent } from '../../system/side-effects.ts';
 
 /** The input of one step: an event from a side effect, the actions that have finished, or both. */
 interface InboxStep {
@@ -25,9 +25,23 @@ export class Inbox {
   }
 
   addCompletedTask(task: string): void {
-    const last = this.#steps.at(-1);
+    // A retry resumes from the write before a failure, and would repeat a task that completed later.
+    const last = this.#steps.findLast(({ effectEvent }) => !effectEvent?.isFailure);
     if (last) last.completedTasks.push(task);
-    else this.#steps.push({ completedTasks: [task] });
+    else this.#steps.unshift({ completedTasks: [task] });
+  }
+
+  /** Adds the failure of the machine `to`, whose action threw. A machine fails only with its first error. */
+  addFailedTask(task: string, to: string, error: unknown): void {
+    const first = this.#steps.find(
+      ({ effectEvent }) => effectEvent?.isFailure && effectEvent.to === to,
+    );
+    if (first) return void first.completedTasks.push(task);
+    this.#steps.push({
+      effectEvent: { to, event: { type: ACTOR_FAILURE_EVENT, error }, isFailure: true },
+      context: captureContext(),
+      completedTasks: [task],
+    });
   }
 
   takeStep(): InboxStep {
@@ -77,6 +91,10 @@ export class InboxRouter {
 
   addCompletedTask(id: string, task: string): void {
     this.#add(id, (inbox) => inbox.addCompletedTask(task));
+  }
+
+  addFailedTask(id: string, task: string, to: string, error: unknown): void {
+    this.#add(id, (inbox) => inbox.addFailedTask(task, to, error));
   }
 
   #add(id: string, add: (inbox: Inbox) => void): void {
