@@ -2,6 +2,8 @@ import { assign, fromPromise, setup } from 'xstate';
 
 const DAY = 24 * 3600 * 1000;
 
+export const strictErrors = true;
+
 /** A monthly subscription. A failed charge is retried with exponential backoff. */
 export default setup({
   types: {

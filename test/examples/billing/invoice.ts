@@ -1,5 +1,7 @@
 import { assign, setup } from 'xstate';
 
+export const strictErrors = true;
+
 /** An invoice. `issued` counts the `issue` events, so a duplicate event would be visible. */
 export default setup({
   types: {

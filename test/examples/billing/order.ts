@@ -2,6 +2,8 @@ import { connect } from 'maelstate/client';
 import { assign, fromPromise, setup } from 'xstate';
 import type invoice from './invoice.ts';
 
+export const strictErrors = true;
+
 /** An order that issues an invoice in another service and waits until the invoice is paid. */
 export default setup({
   types: { context: {} as { receipt: string }, events: {} as { type: 'checkout' } },

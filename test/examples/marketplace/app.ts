@@ -1,6 +1,6 @@
 import { serve } from 'maelstate/service';
-import order from './order.ts';
-import shipment from './shipment.ts';
+import * as order from './order.ts';
+import * as shipment from './shipment.ts';
 import * as warehouse from './warehouse.ts';
 
 const { PORT = '4280', DATA_DIR = 'data' } = process.env;

@@ -1,6 +1,8 @@
 import type { Undelivered } from 'maelstate/client';
 import { type AnyActorRef, assign, sendTo, setup } from 'xstate';
 
+export const strictErrors = true;
+
 /** A shipment has the same ID as its order. It collects the item and reports the outcome to the order. */
 export default setup({
   types: {

@@ -1,7 +1,7 @@
 import { serve as listen } from '@hono/node-server';
 import { Hono } from 'hono';
 import { serve } from 'maelstate/service';
-import order from './order.ts';
+import * as order from './order.ts';
 
 const { PORT = '3000', DATA_DIR = 'data' } = process.env;
 const orders = await serve(order, { dataDir: DATA_DIR, path: '/orders' });

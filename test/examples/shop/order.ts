@@ -1,5 +1,7 @@
 import { assign, setup } from 'xstate';
 
+export const strictErrors = true;
+
 /** A plain XState machine. It needs no changes to run as a durable actor. */
 export default setup({
   types: {
