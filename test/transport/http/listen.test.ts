@@ -1,7 +1,8 @@
 import { afterAll, expect, test } from '@jest/globals';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { Agent, get } from 'node:http';
 import { connect } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 import { Hono } from 'hono';
 import {
   type HttpServerOptions,
@@ -89,3 +90,32 @@ test('graceful shutdown does not wait for an idle connection', async () => {
   idleSocket.destroy();
   await expect(fetch(server.address)).rejects.toThrow('fetch failed');
 });
+
+test('keeps an idle connection open for more than 60 seconds', async () => {
+  const { headers } = await (await startServer({}))('/');
+  expect(headers.get('keep-alive')).toBe('timeout=65');
+});
+
+test('shutdown closes unused connections and those that become idle later', async () => {
+  const steps = new EventEmitter();
+  const server = await listen(
+    async ({ method }) => {
+      if (method === 'POST') return new Response('early');
+      steps.emit('request');
+      await once(steps, 'closed');
+      return new Response('late');
+    },
+    { port: 0 },
+  );
+  const open = () => connect(Number(new URL(server.address).port), '127.0.0.1');
+  const [unused, waiting, uploading] = [open(), open(), open()];
+  waiting.write('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  uploading.write('POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\na');
+  await Promise.all([once(steps, 'request'), once(uploading, 'readable')]);
+  server.close();
+  steps.emit('closed');
+  uploading.write('b');
+  expect(await Promise.all([unused, waiting, uploading].map((socket) => readText(socket)))).toEqual(
+    ['', expect.stringContaining('late'), expect.stringContaining('early')],
+  );
+}, 30_000);
