@@ -2,6 +2,8 @@ import {
   getBuiltInErrorPrototype,
   type ErrorClassId,
   findErrorPrototype,
+  getKnownErrorPrototype,
+  isPrivateNodeError,
   registerErrorPrototype,
 } from './error-classes.ts';
 import { defineOwnProperty, isPlainObject } from './properties.ts';
@@ -100,9 +102,12 @@ export function restoreError(error: Error, record: unknown): Error {
   if (typeof lineage !== 'string' || lineage.length > MAX_LINEAGE_LENGTH) {
     throw new TypeError('Invalid error class');
   }
-  storedClasses.set(error, { lineage, sourceLength });
-  if (lineage.split('<', MAX_LINEAGE_CLASSES + 1).length <= MAX_LINEAGE_CLASSES)
-    Object.setPrototypeOf(error, findErrorPrototype({ lineage, sourceLength }));
+  const id = { lineage, sourceLength };
+  storedClasses.set(error, id);
+  if (isPrivateNodeError(id, fields['stack']))
+    Object.setPrototypeOf(error, getKnownErrorPrototype(id) ?? createStandIn(id, fields['code']));
+  else if (lineage.split('<', MAX_LINEAGE_CLASSES + 1).length <= MAX_LINEAGE_CLASSES)
+    Object.setPrototypeOf(error, findErrorPrototype(id));
   delete error.stack;
   const inherited: string[] = [];
   for (const [field, value] of Object.entries(fields)) {
@@ -115,6 +120,21 @@ export function restoreError(error: Error, record: unknown): Error {
     if (!inheritsValue(error, key, fields[key])) defineOwnProperty(error, key, fields[key], false);
   }
   return error;
+}
+
+/**
+ * Creates a prototype that replaces a private class of Node.js. It has the symbols with which the `undici` package
+ * implements `instanceof` for the errors of the built-in `fetch`.
+ */
+function createStandIn({ lineage }: ErrorClassId, code: unknown): object {
+  if (lineage === 'AbortError<Error') return Error.prototype;
+  const prototype = Object.create(Error.prototype);
+  const brands = lineage.includes('Undici') ? ['UND_ERR', code] : ['UND_ERR_HTTP_PARSER'];
+  for (const brand of brands) {
+    if (typeof brand === 'string')
+      prototype[toPropertyKey(`${SYMBOL}undici.error.${brand}`)] = true;
+  }
+  return prototype;
 }
 
 /** Beyond the limits, a field that stands for a symbol stays a string, and is written back unchanged. */
