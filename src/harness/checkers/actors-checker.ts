@@ -34,6 +34,9 @@ interface Audit {
 /** How overdue a timer may be at the final audit before it is reported as lost. */
 const MAX_OVERDUE_MS = 2000;
 
+const REPLAY_ADVICE =
+  'The machine depends on data that is not persisted, such as a module variable or the random bytes that an ID library like nanoid or uuid caches. To generate IDs, use crypto.randomUUID()';
+
 /**
  * Checks durable actors: every acknowledged event is applied exactly once, every timer fires once
  * and on time, and replaying an actor's journal reproduces its state.
@@ -51,7 +54,7 @@ export class ActorsChecker implements Checker {
     late: new Suspicion('lost timer', 'Overdue timers never fired.'),
     wrong: new Suspicion(
       'wrong state',
-      'Replaying the events of an actor produced a different state. The machine depends on data that is not persisted, such as a module variable.',
+      `Replaying the events of an actor produced a different state. ${REPLAY_ADVICE}.`,
     ),
     unseen: new Suspicion(
       'nothing seen',
@@ -155,7 +158,7 @@ export class ActorsChecker implements Checker {
     const { part, value, expected } = difference;
     this.#findings.wrong.add(
       { ...source, ...difference },
-      `Actor ${String(source.actor)} has ${part} = ${stringifyExact(value ?? null)}, but replaying its events produces ${stringifyExact(expected ?? null)}. The machine depends on data that is not persisted`,
+      `Actor ${String(source.actor)} has ${part} = ${stringifyExact(value ?? null)}, but replaying its events produces ${stringifyExact(expected ?? null)}. ${REPLAY_ADVICE}`,
     );
   }
 }

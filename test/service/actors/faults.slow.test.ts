@@ -60,6 +60,7 @@ test('the actors workload sends sample events and detects a machine that depends
   const finding = results.findings.find(({ count }) => count > 0);
   expect(finding).toMatchObject({
     type: 'wrong state',
+    problem: expect.stringMatching(/ID library.*crypto\.randomUUID\(\)/),
     evidence: expect.arrayContaining([expect.objectContaining({ part: 'context.numbers.0' })]),
   });
   expect(results.summary).toContainEqual(['not reached', 'paid']);
