@@ -58,6 +58,9 @@ export const machineDefinesEvent = (machine: AnyStateMachine, type: string): boo
 /** Returns whether an event type or a descriptor is in XState's namespace. */
 export const isXStateEvent = (type: string): boolean => type.startsWith('xstate.');
 
+/** Returns whether an event type reports the error of a child. */
+export const isErrorEvent = (type: string): boolean => type.startsWith('xstate.error.');
+
 /** Returns whether only XState or maelstate creates the events of a type or a descriptor. */
 export const isInternalEvent = (type: string): boolean =>
   isXStateEvent(type) ? type !== ROUTE_EVENT_TYPE : type.startsWith('maelstate.');
