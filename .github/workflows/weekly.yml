@@ -39,4 +39,4 @@ jobs:
           node-version: '24'
           cache: npm
       - run: npm ci
-      - run: npm run test:xstate -- latest
+      - run: npm run test:xstate -- 5

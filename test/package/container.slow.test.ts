@@ -38,7 +38,7 @@ const steps: Record<string, (rest: string) => unknown> = {
 test('the documented Dockerfile starts a ready service from a package tarball', async () => {
   for (const path of [context, app]) mkdirSync(path, { recursive: true });
   const tarball = packPackage(context);
-  shell(`npm init -y && npm install --prefer-offline --no-audit ${tarball} xstate`, context);
+  shell(`npm init -y && npm install --prefer-offline --no-audit ${tarball} xstate@5`, context);
   shell('npx maelstate new locks --like locks', context);
 
   const page = readFileSync(join(root, 'docs/how-to/operations/deploy.md'), 'utf8');

@@ -12,7 +12,7 @@ import type {
 
 /*
  * This directory is the only place that may use XState's private members, which `npm run lint`
- * enforces. To test another XState release, run `npm run test:xstate -- latest`.
+ * enforces. To test another XState release, run `npm run test:xstate -- 5`.
  */
 
 /** Returns whether actor logic is a state machine, from any copy of XState. Data never is. */

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const [release = 'latest', ...jestArgs] = process.argv.slice(2);
+const [release = '5', ...jestArgs] = process.argv.slice(2);
 const tests = [
   'test/node',
   'test/service/actors',
