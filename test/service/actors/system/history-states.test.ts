@@ -52,3 +52,28 @@ test('the snapshot of a finished child has its recorded history after a restart'
   const { context } = await shops.send('1', { type: 'read' });
   expect(context.paths).toEqual([['open', 'cart']]);
 });
+
+test.each([
+  ['the machine ID', 'shop.order', 'packing', undefined],
+  ['a key', 'order', 'step.2', undefined],
+  ['a state ID', 'order', 'packing', 'order.step.2'],
+])('history survives a restart if %s has a dot', async (_, id, key, stateId) => {
+  const states = {
+    charging: { on: { paid: key.replace('.', '\\.') } },
+    [key]: { ...(stateId && { id: stateId }) },
+    last: { type: 'history' as const },
+  };
+  const orders = startActors(
+    createMachine({
+      id,
+      initial: 'active',
+      states: {
+        active: { initial: 'charging', on: { hold: 'held' }, states },
+        held: { on: { resume: 'active.last' } },
+      },
+    }),
+  );
+  for (const type of ['paid', 'hold']) await orders.send('1', { type });
+  await orders.restart();
+  expect((await orders.send('1', { type: 'resume' })).value).toEqual({ active: key });
+});
