@@ -34,13 +34,22 @@ export function getActionLabel(action: unknown): string {
   return [creator, ...getActionDetails(builtinAction)].join(' ');
 }
 
-/** Returns a guard's diagram label. Composite guards are written with `and`, `or`, and `not`. */
-export function getGuardLabel(guard: unknown): string {
-  if (typeof guard !== 'function') return getReferenceName(guard);
-  const functionName = getFunctionName(guard) ?? 'guard';
-  const guards = (guard as CompositeGuardFields).guards?.map(getGuardLabel);
-  if (!guards) return functionName;
-  return functionName === 'not' ? `not ${guards[0]}` : guards.join(` ${functionName} `);
+/**
+ * Returns a guard's diagram label. Combined guards are written with `and`, `or`, and `not`.
+ *
+ * @param group encloses an operand that is itself a list of guards
+ */
+export function getGuardLabel(guard: unknown, group = (list: string) => `(${list})`): string {
+  const format = (part: unknown, isOperand: boolean): string => {
+    if (typeof part !== 'function') return getReferenceName(part);
+    const name = getFunctionName(part) ?? 'guard';
+    const operands = (part as CompositeGuardFields).guards?.map((operand) => format(operand, true));
+    if (!operands) return name;
+    if (name === 'not') return `not ${operands[0]}`;
+    const list = operands.join(` ${name} `);
+    return isOperand && operands.length > 1 ? group(list) : list;
+  };
+  return format(guard, false);
 }
 
 /** Returns the diagram label for actor logic: its name, machine ID, or function name. */
