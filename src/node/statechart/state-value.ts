@@ -1,5 +1,3 @@
-import { getStateKey } from './paths.ts';
-
 // An XState state value: a state key, or an object that maps keys to nested state values.
 type StateValue = string | { [key: string]: StateValue | undefined };
 
@@ -7,20 +5,25 @@ type StateValue = string | { [key: string]: StateValue | undefined };
 export const getActivePaths = (value: unknown): Set<string> =>
   new Set(['', ...listStatePaths(value)]);
 
-/** Returns the paths of all states in a state value, with parents before their children. */
-export function listStatePaths(value: unknown, prefix = ''): string[] {
+/** Returns the keys that lead to each state in a state value, with parents before their children. */
+export function listKeyPaths(value: unknown, parent: readonly string[] = []): string[][] {
   const parts = typeof value === 'string' ? { [value]: undefined } : (value ?? {});
   return Object.entries(parts).flatMap(([key, inner]) => {
-    const path = `${prefix}${key}`;
-    return [path, ...listStatePaths(inner, `${path}.`)];
+    const keys = [...parent, key];
+    return [keys, ...listKeyPaths(inner, keys)];
   });
 }
 
+/** Returns the paths of all states in a state value, with parents before their children. */
+export const listStatePaths = (value: unknown): string[] =>
+  listKeyPaths(value).map((keys) => keys.join('.'));
+
+const listLeaves = (value: unknown) =>
+  listKeyPaths(value).filter((keys, index, all) => (all[index + 1]?.length ?? 0) <= keys.length);
+
 /** Returns the paths of the active leaf states. */
-export function getLeafStatePaths(value: unknown): string[] {
-  const paths = listStatePaths(value);
-  return paths.filter((path, index) => !paths[index + 1]?.startsWith(`${path}.`));
-}
+export const getLeafStatePaths = (value: unknown): string[] =>
+  listLeaves(value).map((keys) => keys.join('.'));
 
 /**
  * Formats a state value on one line, such as `running.gossiping` or `active(sender.idle,
@@ -39,7 +42,7 @@ export function formatStateValue(value: unknown): string {
 
 /** Returns the keys of the active leaf states. */
 export function getLeafStateKeys(value: unknown): string[] {
-  return getLeafStatePaths(value).map(getStateKey);
+  return listLeaves(value).flatMap((keys) => keys.slice(-1));
 }
 
 /** A change of the active state within one region. */

@@ -1,4 +1,5 @@
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
+import { toEscapedName } from './paths.ts';
 import {
   type BuiltinActionFields,
   type CompositeGuardFields,
@@ -23,6 +24,11 @@ export interface MachinePart {
 /** Returns a state and its descendants in document order. */
 export function listStates(state: AnyStateNode): AnyStateNode[] {
   return [state, ...Object.values<AnyStateNode>(state.states).flatMap(listStates)];
+}
+
+/** Resolves an `#id`, or a path relative to a state, as XState resolves a history state's `target`. */
+export function getStateNodeByPath({ id, machine }: AnyStateNode, path: string): AnyStateNode {
+  return machine.getStateNodeById(path.startsWith('#') ? path : `#${toEscapedName([id])}.${path}`);
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { AnyStateNode } from 'xstate';
+import { getStateNodeByPath } from '../../statechart/walk.ts';
 import type { Transition } from '../../xstate/interpreter-internals.ts';
 import { getProperAncestors, getChildStateNodes, isDescendant, isHistoryNode } from './tree.ts';
 
@@ -32,15 +33,6 @@ function resolveHistoryDefaultTransition(history: AnyStateNode): Targets {
   }
   const targets = Array.isArray(configured) ? configured : [configured];
   return { target: targets.map((target) => getStateNodeByPath(parent, target)) };
-}
-
-/**
- * Resolves an `#id` or a path relative to a state node. Dots in the node's ID are escaped because
- * they are path separators.
- */
-function getStateNodeByPath({ id, machine }: AnyStateNode, path: string): AnyStateNode {
-  const escapedId = id.replaceAll(/[\\.]/g, '\\$&');
-  return machine.getStateNodeById(path.startsWith('#') ? path : `#${escapedId}.${path}`);
 }
 
 /**

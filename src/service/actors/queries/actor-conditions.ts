@@ -1,7 +1,7 @@
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
+import { definesState, getAllStates } from '../../../node/statechart/paths.ts';
 import { listStatePaths } from '../../../node/statechart/state-value.ts';
 import type { ActorFilter } from './actor-filter.ts';
-import { definesState, getAllStates } from './state-names.ts';
 
 /**
  * A filter in a form that a database can evaluate without the machine. Every actor that matches the

@@ -1,4 +1,5 @@
 import { type AnyStateMachine, pathToStateValue, type StateValue } from 'xstate';
+import { splitStateName } from '../../../node/statechart/paths.ts';
 
 const tagsByMachine = new WeakMap<AnyStateMachine, Map<string, readonly string[] | undefined>>();
 
@@ -44,8 +45,8 @@ export function getActorStatus(
 /**
  * Converts a dotted path such as `paying.card` to a state value. Returns an object value unchanged.
  */
-export function parseStatePath(name: StateValue): StateValue {
-  return typeof name === 'string' ? pathToStateValue(name.split('.')) : name;
+export function parseStatePath(machine: AnyStateMachine, name: StateValue): StateValue {
+  return typeof name === 'string' ? pathToStateValue(splitStateName(machine, name)) : name;
 }
 
 /** Formats a state value as its key if it is a string, and as JSON otherwise. */

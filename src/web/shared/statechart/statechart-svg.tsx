@@ -102,15 +102,7 @@ function matchesEdge(
   { source, targets, trigger, guard }: TakenTransition,
   { edge }: PlacedEdge,
 ): boolean {
-  // In an outline, one edge represents all transitions between two states or their descendants.
-  if (edge.lines)
-    return (
-      isSelfOrDescendant(source, edge.source) &&
-      targets.some((target) => isSelfOrDescendant(target, edge.target))
-    );
+  if (edge.merged) return edge.merged.some(([from, to]) => from === source && targets.includes(to));
   const isBetween = edge.source === source && targets.includes(edge.target);
   return isBetween && edge.trigger === trigger && (edge.guard ?? null) === guard;
 }
-
-const isSelfOrDescendant = (path: string, ancestor: string) =>
-  path === ancestor || (ancestor !== '' && path.startsWith(`${ancestor}.`));

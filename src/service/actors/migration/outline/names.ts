@@ -1,3 +1,4 @@
+import { splitStateName } from '../../../../node/statechart/paths.ts';
 import { matchesAnyDescriptor } from '../../../../node/statechart/events.ts';
 import type { Renamed } from '../../machine-module.ts';
 import type { MachineOutline, StateElement, StateOutline } from './machine-outline.ts';
@@ -68,7 +69,7 @@ export function resolveName(
   name: string,
   prefix = '',
 ): NamedLocation | undefined {
-  const keys = name.split('.');
+  const keys = splitStateName(machine.root, name);
   const depth = keys.findIndex((_, end) => !getStateOutline(machine, keys.slice(0, end + 1)));
   const isEvent = keys[0] === 'events' && handlesEvent(machine, keys.slice(1).join('.'));
   if (depth === -1 || isEvent) return { machine, prefix, path: keys };
