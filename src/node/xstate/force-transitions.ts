@@ -1,44 +1,49 @@
 import type { AnyActor, AnyMachineSnapshot, AnyStateMachine, AnyStateNode } from 'xstate';
 import { deliverEvent, toInternals } from './actor-internals.ts';
-import { getStateNodesById } from './internals.ts';
 
 /** A synthetic transition that isn't defined in the machine. */
 export interface ForcedTransition {
   source: AnyStateNode;
   target?: readonly AnyStateNode[];
-  actions: readonly unknown[];
 }
 
 const FORCED_EVENT_TYPE = 'maelstate.enter';
+
+/** The parent of all stand-ins. It is outside every machine, so entering its children exits nothing. */
+const STAND_IN_PARENT = { states: {}, tags: [] } as unknown as AnyStateNode;
+
+/**
+ * Returns a transition into a stand-in: a state that belongs to no machine, and lasts for one step.
+ *
+ * XState can't enter one region of an active state, or an ancestor of active states. It can enter a
+ * stand-in with the same actions and invocations, and it sorts stand-ins among the real states by
+ * `order`. A stand-in whose type is `final` completes the machine.
+ */
+export function enterStandIn(
+  fields: Pick<AnyStateNode, 'order'> &
+    Partial<Record<'entry' | 'invoke' | 'initial' | 'type' | 'id' | 'output', unknown>>,
+): ForcedTransition {
+  const empty = { ...STAND_IN_PARENT, entry: [], exit: [], invoke: [], initial: { actions: [] } };
+  const standIn = { ...empty, ...fields, parent: STAND_IN_PARENT } as unknown as AnyStateNode;
+  return { source: STAND_IN_PARENT, target: [standIn] };
+}
 
 /**
  * Forces a running machine to take synthetic transitions, followed by any enabled eventless
  * transitions. The machine, which other actors share, isn't modified.
  *
  * @param activeNodes The states that count as active before the transitions.
- * @param finalNode A final state that completes the machine. It is reentered without running its
- *   entry and exit actions.
  */
 export function forceTransitions(
   actor: AnyActor,
   activeNodes: readonly AnyStateNode[],
   transitions: readonly ForcedTransition[],
-  finalNode?: AnyStateNode,
 ): void {
   const internals = toInternals(actor);
-  const snapshot: AnyMachineSnapshot = internals._snapshot;
-  // Removing the actions of a state takes a copy of all states. The actor ends on that copy.
-  const machine: AnyStateMachine = finalNode ? snapshot.machine.provide({}) : snapshot.machine;
-  const toOwnNode = ({ id }: AnyStateNode) => getStateNodesById(machine).get(id) as AnyStateNode;
-  const completion: ForcedTransition[] = [];
-  if (finalNode) {
-    Object.assign(toOwnNode(finalNode), { entry: [], exit: [] });
-    completion.push({ source: finalNode.parent as AnyStateNode, target: [finalNode], actions: [] });
-  }
-  const forced = [...transitions, ...completion].map(({ source, target, actions }) => ({
-    source: toOwnNode(source),
-    target: target?.map(toOwnNode),
-    actions,
+  const { machine }: AnyMachineSnapshot = internals._snapshot;
+  const forced = transitions.map((transition) => ({
+    ...transition,
+    actions: [],
     reenter: false,
     eventType: FORCED_EVENT_TYPE,
   }));
@@ -48,13 +53,13 @@ export function forceTransitions(
     ...args: Parameters<AnyStateMachine['getTransitionData']>
   ) => unknown = (current, event) =>
     event.type === FORCED_EVENT_TYPE ? forced : machine.getTransitionData(current, event);
-  const history = Object.entries(snapshot.historyValue);
   internals._snapshot = {
-    ...snapshot,
+    ...internals._snapshot,
     machine: Object.create(machine, { getTransitionData: { value: getTransitionData } }),
-    _nodes: activeNodes.map(toOwnNode),
-    historyValue: Object.fromEntries(history.map(([id, nodes]) => [id, nodes.map(toOwnNode)])),
+    _nodes: activeNodes,
   };
   deliverEvent(actor, { type: FORCED_EVENT_TYPE });
-  internals._snapshot.machine = machine;
+  const snapshot: AnyMachineSnapshot = internals._snapshot;
+  snapshot.machine = machine;
+  snapshot._nodes = snapshot._nodes.filter(({ parent }) => parent !== STAND_IN_PARENT);
 }

@@ -1,19 +1,17 @@
+import { type AnyStateNode, raise } from 'xstate';
+import { toEscapedName } from '../../../node/statechart/paths.ts';
+import { listStates } from '../../../node/statechart/walk.ts';
 import {
-  type AnyEventObject,
-  type MachineContext,
-  type ProvidedActor,
-  type AnyMachineSnapshot,
-  type AnyStateNode,
-  raise,
-  spawnChild,
-} from 'xstate';
-import { forceTransitions } from '../../../node/xstate/force-transitions.ts';
+  enterStandIn,
+  type ForcedTransition,
+  forceTransitions,
+} from '../../../node/xstate/force-transitions.ts';
 import { getActiveStateNodes } from '../../../node/xstate/internals.ts';
 import type { SystemActor } from './system-actor.ts';
 
 /**
  * The work that remains for one actor after its snapshot is migrated. States are identified by
- * dotted paths.
+ * their escaped names.
  */
 export interface PendingStateEntry {
   /** The states that the actor has already entered. Their entry actions must not run again. */
@@ -27,62 +25,42 @@ export interface PendingStateEntry {
  * invocations and timers. Then takes any enabled eventless transitions.
  */
 export function enterStates(actor: SystemActor, { enteredStates, done }: PendingStateEntry): void {
-  const snapshot = actor.getSnapshot() as AnyMachineSnapshot;
+  const snapshot = actor.getSnapshot();
   const nodes = getActiveStateNodes(snapshot).toSorted((a, b) => a.order - b.order);
-  const isEntered = (node: AnyStateNode) => enteredStates.has(node.path.join('.'));
-  const containsEnteredState = (node: AnyStateNode) =>
-    nodes.some(
-      (descendant) =>
-        isEntered(descendant) && node.path.every((key, index) => descendant.path[index] === key),
+  const isEntered = ({ path }: AnyStateNode) => enteredStates.has(toEscapedName(path));
+  const active: AnyStateNode[] = [];
+  const transitions: ForcedTransition[] = [];
+
+  const visit = (node: AnyStateNode) => {
+    const { order, entry, invoke, initial, path } = node;
+    const children = nodes.filter(({ parent }) => parent === node);
+    const hasNewChildren = children.length > 0 && !children.flatMap(listStates).some(isEntered);
+    active.push(node);
+    transitions.push(
+      enterStandIn({
+        order,
+        ...(!isEntered(node) && { entry, invoke }),
+        ...(hasNewChildren && { initial }),
+      }),
     );
-  // XState can enter a child of a compound state, but it cannot enter one parallel region alone or
-  // an ancestor of active states. Those states are marked active, and their entry actions are run
-  // explicitly.
-  const entered = new Set<AnyStateNode>();
-  const active = new Set<AnyStateNode>();
-  for (const node of nodes) {
-    const { parent } = node;
-    if (parent && !active.has(parent)) continue;
-    if (parent?.type === 'compound' && !containsEnteredState(node)) entered.add(node);
-    else active.add(node);
-  }
-  const entryActions = [...active].filter((node) => !isEntered(node)).flatMap(getEntryActions);
-  const doneActions = nodes
-    .filter(({ path, parent }) => parent && done.includes(path.join('.')))
-    .map((node) => raiseDoneEvent(node, nodes));
-  const finalNode = done.includes('') ? nodes.findLast(({ type }) => type === 'final') : undefined;
-  const transitions = [
-    { source: snapshot.machine.root, actions: [...entryActions, ...doneActions] },
-    ...Array.from(entered, (node) => {
-      const parent = node.parent as AnyStateNode;
-      return { source: parent, target: [node], actions: parent.initial.actions };
-    }),
-  ];
-  forceTransitions(actor, [...active], transitions, finalNode);
-}
-
-/** Returns the entry actions of a state, plus actions that start its invocations. */
-function getEntryActions({ entry, invoke, machine }: AnyStateNode) {
-  const children = invoke.map(({ src, ...options }) =>
-    spawnChild<MachineContext, AnyEventObject, undefined, AnyEventObject, ProvidedActor>(src, {
-      ...options,
-      syncSnapshot: !!options.onSnapshot,
-    } as object),
-  );
-  // `sendTo` actions run last, because they may target the invoked children.
-  const isSendTo = (action: unknown) => {
-    const name = typeof action === 'string' ? action : (action as { type: string }).type;
-    const { type } = (machine.implementations.actions[name] ?? action) as { type?: string };
-    return type === 'xstate.sendTo';
+    // A transition from a state to itself enters its initial descendants.
+    if (hasNewChildren) transitions.push({ source: node, target: [node] });
+    else children.forEach(visit);
+    if (done.includes(toEscapedName(path))) transitions.push(complete(node, children));
   };
-  return [...entry.filter((action) => !isSendTo(action)), ...children, ...entry.filter(isSendTo)];
+  visit(snapshot.machine.root);
+  forceTransitions(actor, active, transitions);
 }
 
-/** Returns an action that raises the done event of a state. */
-function raiseDoneEvent(node: AnyStateNode, active: readonly AnyStateNode[]) {
-  const { output } = active.find(({ parent, type }) => parent === node && type === 'final') ?? {};
-  return raise((args) => ({
+/** Returns a transition that completes a state after all of its descendants have been entered. */
+function complete(node: AnyStateNode, activeChildren: readonly AnyStateNode[]): ForcedTransition {
+  const order = node.order + listStates(node).length - 0.5;
+  const final = node.type === 'compound' ? activeChildren[0] : undefined;
+  const { id = node.id, output } = final ?? {};
+  if (!node.parent) return enterStandIn({ order, type: 'final', id, output });
+  const raiseDone = raise((args) => ({
     type: `xstate.done.state.${node.id}`,
     output: typeof output === 'function' ? (output as (args: object) => unknown)(args) : output,
   }));
+  return enterStandIn({ order, entry: [raiseDone] });
 }
