@@ -7,6 +7,8 @@ const descriptors = ['a', 'a', 'b', 'b', 'c', 'd', 'later', 'mouse.up', 'mouse.*
 
 type Config = Record<string, unknown>;
 
+const escapeDots = (name: string) => name.replaceAll('.', '\\.');
+
 /** Generates the config of a random machine with up to about `size` states. */
 export function generateChart(seed: number, size: number, trace: Trace): Config {
   const chart = new ChartGenerator(new SeededRandom(seed), size, trace);
@@ -50,7 +52,7 @@ class ChartGenerator {
 
   #generateState(depth: number, parentType: string): Config {
     const random = this.#random;
-    const id = depth === 0 ? 'root' : `s${++this.#count}`;
+    const id = depth === 0 ? 'root' : `s${++this.#count}${this.#count % 4 === 0 ? '.v1' : ''}`;
     this.#budget--;
     const type = this.#chooseStateType(depth, parentType);
     const config: Config = { id };
@@ -89,7 +91,9 @@ class ChartGenerator {
     const count = type === 'parallel' ? 1 + random.nextInt(3) : 2 + random.nextInt(3);
     for (let index = 0; index < count; index++) {
       // Integer-like keys are enumerated first, regardless of insertion order.
-      const key = random.chance(10) ? String(9 - index) : `k${index}`;
+      const key = random.chance(10)
+        ? String(9 - index)
+        : (['k', 'k.1', 'k2'][index] ?? `k.${index}`);
       states[key] = this.#generateState(depth + 1, type);
     }
     const nonHistoryKeys = Object.keys(states).filter((key) => states[key]?.['type'] !== 'history');
@@ -99,7 +103,9 @@ class ChartGenerator {
     else config['initial'] = this.#generateInitial(nonHistoryKeys[0] ?? 'k9');
     for (const state of Object.values(states)) {
       if (state['type'] !== 'history' || !random.chance(60)) continue;
-      state['target'] = random.pick(nonHistoryKeys.length > 0 ? nonHistoryKeys : ['k9']);
+      state['target'] = escapeDots(
+        random.pick(nonHistoryKeys.length > 0 ? nonHistoryKeys : ['k9']),
+      );
     }
     if (random.chance(30)) config['onDone'] = this.#generateTransition('compound');
   }
@@ -128,7 +134,8 @@ class ChartGenerator {
           : this.#generateTransition(type),
       };
     }
-    if (id !== 'root' && random.chance(5))
+    // XState can't route to an ID with a dot.
+    if (id !== 'root' && random.chance(5) && !id.includes('.'))
       config['route'] = random.chance(50) ? {} : { guard: 'isEven' };
   }
 
@@ -148,7 +155,7 @@ class ChartGenerator {
     const hasMultipleTargets = random.chance(8);
     const draws = [random.nextInt(1000), random.nextInt(1000)];
     this.#pendingTargets.push(() => {
-      const ids = draws.map((draw) => `#${this.#ids[draw % this.#ids.length]}`);
+      const ids = draws.map((draw) => escapeDots(`#${this.#ids[draw % this.#ids.length]}`));
       config['target'] = hasMultipleTargets ? [...new Set(ids)] : ids[0];
     });
     void type;
@@ -201,7 +208,7 @@ class ChartGenerator {
     if (random.chance(20)) return { type: 'below', params: { limit: random.nextInt(8) } };
     if (random.chance(10)) return { type: 'below', params: () => ({ limit: 4 }) };
     if (random.chance(6)) return 'alias';
-    if (random.chance(10)) return stateIn(`#${this.#ids[0] ?? 'root'}` as never);
+    if (random.chance(10)) return stateIn(escapeDots(`#${this.#ids[0] ?? 'root'}`) as never);
     if (random.chance(10)) {
       return ({ context, event }: any) => {
         this.#trace.push(['guard', context.n, event.type]);

@@ -1,4 +1,5 @@
 import {
+  and,
   type AnyActorLogic,
   type AnyActorRef,
   type AnyStateMachine,
@@ -8,6 +9,9 @@ import {
   emit,
   enqueueActions,
   forwardTo,
+  log as logAction,
+  not,
+  or,
   raise,
   sendParent,
   sendTo,
@@ -105,6 +109,8 @@ function buildAction(spec: ActionSpec, slots: StateSpec['slots'] = {}): unknown 
       return sendParent<any, any, any>(event, timing);
     case 'cancel':
       return cancel(timerId ?? 't');
+    case 'log':
+      return logAction((args: Args) => ({ event: event(args) }), 'logged');
     case 'emit':
       return emit<any, any, any, any, any>(event);
     case 'sendTo':
@@ -155,6 +161,11 @@ function buildAction(spec: ActionSpec, slots: StateSpec['slots'] = {}): unknown 
   }
 }
 
+const combine = ({ isCombined }: Partial<TransitionSpec>, guard: any) =>
+  isCombined ? not(or([() => false, and([() => true, not(guard)])])) : guard;
+
+const toDescriptor = (type: string, isWildcard = false) => (isWildcard ? `${type[0]}.*` : type);
+
 const listStateIds = ({ id, states = [] }: StateSpec): string[] => [
   id,
   ...states.flatMap(listStateIds),
@@ -178,19 +189,22 @@ function buildTree(
   const actors = Object.fromEntries(
     Object.entries(slots).map(([slot, spec]) => [slot, buildChild(spec)]),
   );
+  const toName = (id: string) => (root.hasDots ? `${id}.v1` : id);
   const stateIds = new Set(listStateIds(root));
   const buildActions = (specs: ActionSpec[] = []) => specs.map((spec) => buildAction(spec, slots));
 
   const buildTransition = (source: string, spec: Partial<TransitionSpec> = {}) => ({
-    ...(stateIds.has(spec.target ?? '') && { target: `#${spec.target}` }),
+    ...(stateIds.has(spec.target ?? '') && {
+      target: `#${toName(spec.target ?? '').replace('.', '\\.')}`,
+    }),
     reenter: spec.reenter,
-    guard: ({ context, event }: Args) => {
+    guard: combine(spec, ({ context, event }: Args) => {
       const { count, path } = context;
       if (count >= maxCount || (spec.modulus && count % spec.modulus !== 1)) return false;
       if (spec.during && event.type !== spec.during) return false;
       if (spec.trigger === 'always') getWorld(context).onEventless(path, source, count);
       return true;
-    },
+    }),
     actions: [
       assign(({ context, event }: Args) => ({
         ...appendToLog(
@@ -205,21 +219,25 @@ function buildTree(
   });
 
   function buildState(spec: StateSpec): any {
-    const { id, type, states = [], transitions = [], invoke } = spec;
+    const { type, states = [], transitions = [], invoke } = spec;
+    const id = toName(spec.id);
     if (type === 'history') return { id, type, history: spec.isDeep ? 'deep' : 'shallow' };
     const config: any = { id, entry: buildActions(spec.entry), exit: buildActions(spec.exit) };
     if (type === 'final') return { ...config, type, output: ({ context }: Args) => context.count };
     const initial = states.find((state) => state.type !== 'history')?.id;
     if (initial) {
-      config.states = Object.fromEntries(states.map((state) => [state.id, buildState(state)]));
-      Object.assign(config, type ? { type } : { initial });
+      config.states = Object.fromEntries(
+        states.map((state) => [toName(state.id), buildState(state)]),
+      );
+      Object.assign(config, type ? { type } : { initial: toName(initial) });
     }
     Object.assign(config, { on: {}, after: {}, invoke: [] });
     for (const transition of transitions) {
       const { trigger } = transition;
       const built = transition.isEmpty ? {} : buildTransition(id, transition);
       if (typeof trigger === 'number') config.after[trigger * UNIT_MS] = built;
-      else (EVENT_TYPES.includes(trigger) ? config.on : config)[trigger] = built;
+      else if (!EVENT_TYPES.includes(trigger)) config[trigger] = built;
+      else config.on[toDescriptor(trigger, transition.isWildcard)] = built;
     }
     if (!invoke) return config;
     actors[invoke.id] = buildChild(invoke.logic);
@@ -243,7 +261,7 @@ function buildTree(
     ['snapshot', 'done.actor', 'error.actor'].map((kind) => `xstate.${kind}.${slot}`),
   );
   for (const type of [...EVENT_TYPES, ...spawnedEvents])
-    config.on[type] ??= buildTransition('root');
+    if (!config.on[toDescriptor(type, true)]) config.on[type] ??= buildTransition('root');
   if (hub) {
     actors['hub'] = buildTree(hub, MAX_CHILD_TRANSITIONS, isOracle);
     config.invoke.unshift({

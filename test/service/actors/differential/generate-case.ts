@@ -5,7 +5,7 @@ import { Random } from '../../../../src/harness/cluster/time/random.ts';
  * property and any array element.
  */
 
-export const EVENT_TYPES = ['A', 'B', 'C', 'D'];
+export const EVENT_TYPES = ['A', 'B', 'C.x', 'D'];
 
 /** The root declares this event with an empty transition, and nothing else mentions it. */
 export const IGNORED_EVENT = 'IGNORED';
@@ -50,6 +50,10 @@ export interface TransitionSpec {
   actions?: ActionSpec[];
   /** The transition is `{}`, which ignores the event. */
   isEmpty?: boolean;
+  /** The descriptor is a partial wildcard: `A.*` for `A`, and `C.*` for `C.x`. */
+  isWildcard?: boolean;
+  /** The guard is an operand of `and`, `or`, and `not`. */
+  isCombined?: boolean;
 }
 
 export interface StateSpec {
@@ -67,6 +71,8 @@ export interface StateSpec {
   hasLiteralContext?: boolean;
   /** Whether `assign` changes the context's arrays in place. Only on the root of a machine. */
   updatesInPlace?: boolean;
+  /** Whether the keys and IDs of the states have dots. Only on the root of a machine. */
+  hasDots?: boolean;
 }
 
 export type Step =
@@ -112,6 +118,7 @@ const ACTION_KINDS = [
   'reply',
   'cancel',
   'emit',
+  'log',
   'peek',
   'note',
   'refSend',
@@ -140,6 +147,9 @@ const FEATURES = [
   'literalContext',
   'inPlace',
   'emptyTransition',
+  'wildcard',
+  'combinedGuard',
+  'dots',
 ] as const;
 type Feature = (typeof FEATURES)[number];
 
@@ -214,6 +224,8 @@ export function generateCase(seed: number): Case {
       trigger,
       ...(chance(0.6) && { target: pick(targets).id }),
       ...(chance(0.2) && { modulus: pick([2, 3]) }),
+      ...(has('wildcard', 0.5) && { isWildcard: true }),
+      ...(has('combinedGuard', 0.5) && { isCombined: true }),
       // Reentering the root would replace the hub.
       ...(!isOnRoot && chance(0.15) && { reenter: true }),
       actions: upTo(2, generateAction),
@@ -278,6 +290,7 @@ export function generateCase(seed: number): Case {
     return {
       ...root,
       slots,
+      ...(has('dots') && { hasDots: true }),
       ...(has('literalContext', 0.7) && { hasLiteralContext: true }),
       ...(has('inPlace', 0.7) && { updatesInPlace: true }),
     };

@@ -75,7 +75,11 @@ export async function runDurable(
     };
     for (const { world } of actors) world.isDown = false;
     const time = { clock, now: () => clock.now, getDelayStart: undefined };
-    const host = new Host({ ...environment, keep, ...time });
+    const log = (line: string) => {
+      const [, owner, text = ''] = /^(\w+): (logged .*)/s.exec(line) ?? [];
+      actors.find(({ id }) => id === owner)?.world.record(text);
+    };
+    const host = new Host({ ...environment, keep, log, ...time });
     for (const { id } of actors)
       if (backend.runsActor?.(environment, id) ?? true) hosts.set(id, host);
     return host;

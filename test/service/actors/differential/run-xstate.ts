@@ -1,3 +1,4 @@
+import { format } from 'node:util';
 import { type AnyActorRef, type AnyStateMachine, createActor, isMachineSnapshot } from 'xstate';
 import { isRunning } from '../../../../src/node/xstate/actor-internals.ts';
 import { getActiveStateNodes } from '../../../../src/node/xstate/internals.ts';
@@ -141,6 +142,7 @@ export async function runXState(
   const root = createActor(machine, {
     input: { owner: 'xstate', path: '' },
     clock,
+    logger: (...values) => world.runEffect(() => world.record(format(...values))),
     inspect: (event) => {
       if (event.type === '@xstate.actor') created.add(event.actorRef as AnyActorRef);
       if (event.type === '@xstate.microstep' && event.actorRef.sessionId === event.rootId) {
