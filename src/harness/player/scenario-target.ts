@@ -2,6 +2,7 @@ import { getOptionDefaults, getModuleNode, type NodeModule } from '../../node/ap
 import { builtInWorkloads } from '../workloads/built-in.ts';
 import { defineWorkload, type WorkloadDefinition } from '../workloads/define-workload.ts';
 import { type Settings, withSettings } from '../workloads/generators/settings.ts';
+import { guardWorkload } from '../workloads/guard-workload.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import type { ScenarioTarget } from '../stepper/stepper.ts';
@@ -40,7 +41,7 @@ export function resolvePlayerWorkload(workload: string | WorkloadDefinition): Wo
   const resolved =
     typeof workload === 'string'
       ? builtInWorkloads.find(({ name }) => name === workload)
-      : defineWorkload(workload);
+      : guardWorkload(defineWorkload(workload));
   if (!resolved)
     throw new UsageError(
       `Unknown workload "${workload as string}". Valid workloads: ${builtInWorkloads.map(({ name }) => name).join(', ')}.`,

@@ -59,7 +59,7 @@ describe('a custom workload module', () => {
     const thief = { ...lockWorkload, name: 'thief', createSession: () => ({ perform }) };
     const stolen = simulate({ node: lockNode, workload: thief as never });
     await expect(stolen).rejects.toThrow(
-      /The thief workload sends "steal" requests but has no schema for their replies/,
+      /workload "thief": it sends "steal" requests but has no schema for their replies/,
     );
   });
 });

@@ -11,6 +11,8 @@ import type { ProtocolWarningHandler } from './protocol-warnings.ts';
 export const REPLY_TIMEOUT_MS = 5000;
 
 interface ClientEnvironment {
+  /** Calls a request's callback, which can run the code of a custom workload. */
+  protect?: (callback: () => void) => void;
   network: Network;
   clock: HarnessClock;
   checkReply: ReplyValidator;
@@ -37,13 +39,13 @@ export class TestClient {
    * `timeoutMs`.
    */
   request(dest: EndpointId, body: Body, timeoutMs: number, onComplete: ClientReplyCallback): void {
-    const { clock, network } = this.#environment;
+    const { clock, network, protect = (callback) => callback() } = this.#environment;
     const timer = clock.setTimeout(() => this.#connection.timeOut(request.msg_id), timeoutMs);
     this.#timers.add(timer);
     const request = this.#connection.request(dest, body, (reply, violation) => {
       this.#timers.delete(timer);
       clock.clearTimeout(timer);
-      onComplete(reply, violation);
+      protect(() => onComplete(reply, violation));
     });
     network.send(this.id, dest, request);
   }
