@@ -135,6 +135,11 @@ export function PlayPage({
       </main>
       <aside>
         <CommandInput player={player} />
+        {frame.warnings.map((text) => (
+          <p key={text} class="node-warning">
+            Warning: {text}
+          </p>
+        ))}
         <InFlightList player={player} />
         <StepList player={player} />
         <CopyRunButtons player={player} />
