@@ -13,10 +13,16 @@ import { appendHint, summarizeFinding } from './findings.ts';
 
 const MUST_AWAIT = 'the node uses promises, so the result must be awaited: await play(…)';
 
-/** Runs turns in Node.js, and lets the nodes' promises settle after each one. */
-export function runWithPromises<T>(turns: Turns<T>): Promise<T> {
+/**
+ * Runs turns in Node.js, and lets the nodes' promises settle after each one.
+ *
+ * @param onTurn Called after each turn. It can throw to abandon the work.
+ */
+export function runWithPromises<T>(turns: Turns<T>, onTurn?: () => void): Promise<T> {
   enableAsyncSandboxes();
-  return awaitTurns(turns, () => hasNodeMicrotasks() && drainNodeMicrotasks());
+  return awaitTurns(turns, () =>
+    hasNodeMicrotasks() ? drainNodeMicrotasks().then(onTurn) : void onTurn?.(),
+  );
 }
 
 /**

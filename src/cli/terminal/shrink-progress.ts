@@ -1,0 +1,23 @@
+import { formatCountedNoun } from '../../harness/utils/format.ts';
+
+const FIRST_LINE_AFTER_MS = 500;
+const LINE_EVERY_MS = 5000;
+
+/**
+ * Prints the progress of shrinking to stderr, at a limited rate. It has no timer of its own, because
+ * replaying a scenario blocks the event loop.
+ */
+export class ShrinkProgress {
+  #nextLineAt = performance.now() + FIRST_LINE_AFTER_MS;
+
+  show(size: string): void {
+    if (performance.now() < this.#nextLineAt) return;
+    this.#nextLineAt = performance.now() + LINE_EVERY_MS;
+    process.stderr.write(`Shrinking the failure: ${size}\n`);
+  }
+
+  readonly showSteps = (count: number | undefined): void => {
+    if (performance.now() < this.#nextLineAt) return;
+    this.show(count === undefined ? 'replaying it step by step' : formatCountedNoun(count, 'step'));
+  };
+}
