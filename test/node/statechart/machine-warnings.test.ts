@@ -44,7 +44,7 @@ const implementations = {
   actions: { later: raise({ type: 'go' }, { delay: 'typo' }), start: spawnChild('typo') },
   guards: { alias: 'typo', circular: or(['typo', 'circular']) },
 };
-const define = (state: object) =>
+const define = (state: object): xstate.AnyStateMachine =>
   createMachine({ id: 'order', initial: 'open', states: { open: state } }, implementations);
 
 it.each([

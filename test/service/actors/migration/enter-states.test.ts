@@ -10,7 +10,7 @@ const { assign, createActor, createMachine, enqueueActions, raise, sendParent, s
 const note = (text?: string) =>
   assign({ trace: ({ context, event }: any) => [...context.trace, text ?? event.text] });
 const echo = createMachine({ on: { note: { actions: sendParent(({ event }: any) => event) } } });
-const define = (config: object) =>
+const define = (config: object): xstate.AnyStateMachine =>
   createMachine(
     { id: 'shop.order', context: { trace: [] }, on: { note: { actions: note() } }, ...config },
     { actors: { echo } },
