@@ -8,6 +8,9 @@ const OWN_FILE = /^(.*\/)(?:src\/node\/wire\/|dist\/(?:shared\/|for-bundles\/|la
 const FOREIGN_LOCATION =
   /^(?:node:|https?:|eval at |<anonymous>)|(?:^|\/)node_modules\/|\.html\b[^/]*$/;
 
+/** Matches the frames outside a simulated node, such as the test that sent it a request. */
+const CALLER_FRAMES = /^\s+at (?:\S+\.)?runInSandbox [^]*/m;
+
 /** Limits the search, because causes can form a cycle. */
 const MAX_CAUSES = 5;
 
@@ -77,7 +80,7 @@ function listUserFrames(error: unknown, depth = 0): string[] {
   if (typeof stack !== 'string' || depth > MAX_CAUSES) return [];
   // The message can quote another stack trace.
   const trace = typeof message === 'string' ? stack.replace(message, '') : stack;
-  const frames = trace.split('\n').filter(isUserFrame);
+  const frames = trace.replace(CALLER_FRAMES, '').split('\n').filter(isUserFrame);
   return frames.length > 0 ? [...new Set(frames)] : listUserFrames(cause, depth + 1);
 }
 
