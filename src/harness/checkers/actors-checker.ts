@@ -35,7 +35,7 @@ interface Audit {
 const MAX_OVERDUE_MS = 2000;
 
 const REPLAY_ADVICE =
-  'The machine depends on data that is not persisted, such as a module variable or the random bytes that an ID library like nanoid or uuid caches. To generate IDs, use crypto.randomUUID()';
+  'The machine depends on data that is not persisted, such as a module variable or random bytes that an ID library caches (replace a library such as nanoid with crypto.randomUUID())';
 
 /**
  * Checks durable actors: every acknowledged event is applied exactly once, every timer fires once
