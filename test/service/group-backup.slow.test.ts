@@ -59,15 +59,15 @@ async function bookAndStop(shop: Shop): Promise<void> {
   await stopAll();
 }
 
-/** Checks that each booking, including a new one, took exactly one seat. */
-async function expectConsistent(shop: Shop): Promise<void> {
+/** Adds a booking to a restored group, and returns the number of bookings minus the sold seats. */
+async function countMissingSeats(shop: Shop): Promise<number> {
   await shop.booking.start('new');
   await eventually(async () => expect(await shop.booking.undelivered()).toEqual([]));
   const ids: string[] = [];
   for await (const { id } of shop.booking.list()) ids.push(id);
   expect(ids.length).toBeGreaterThan(50);
   expect(ids).not.toContain('after-backup');
-  expect((await shop.show.get('1')).context.sold).toBe(ids.length);
+  return ids.length - (await shop.show.get('1')).context.sold;
 }
 
 /** Runs the shell block of a guide that contains `marker`. */
@@ -89,7 +89,7 @@ async function backUp(location: string, file = 'saved'): Promise<string> {
 }
 const at = (port: number, key = '') => `--address http://127.0.0.1:${port}/${key}`;
 
-async function archiveAndRestore(nodes: Options[]): Promise<void> {
+async function archiveAndRestore(nodes: Options[]): Promise<Shop> {
   const hosts = nodes.map((options) => ({ options, cwd: createDirectory() }));
   const startAll = async () => {
     const shops = hosts.map(({ options, cwd }) => start({ ...options, dataDir: `${cwd}/data` }));
@@ -100,7 +100,7 @@ async function archiveAndRestore(nodes: Options[]): Promise<void> {
   await (await startAll()).booking.start('after-backup');
   await stopAll();
   for (const { cwd } of hosts) await runBlock('backup.md', 'tar -x', cwd);
-  await expectConsistent(await startAll());
+  return startAll();
 }
 
 /** Returns the log files of a stopped group. */
@@ -110,7 +110,10 @@ async function createLogs() {
   return { booking: `${dataDir}/booking/n0/log`, show: `${dataDir}/show/n0/log` };
 }
 
-test('an archive of a stopped group is consistent', () => archiveAndRestore([{}]));
+test('an archive of a stopped group is consistent', async () => {
+  const restored = await archiveAndRestore([{}]);
+  expect(await countMissingSeats(restored)).toBe(0);
+});
 
 test('a group restores one backup for each key, and ignores restore once it has data', async () => {
   const port = await freePort();
@@ -123,7 +126,8 @@ test('a group restores one backup for each key, and ignores restore once it has 
   await stopAll();
   await start({ dataDir, restore });
   await stopAll();
-  await expectConsistent(await start({ dataDir, restore: 'deleted.save' }));
+  const restored = await start({ dataDir, restore: 'deleted.save' });
+  expect(await countMissingSeats(restored)).toBe(0);
 });
 
 test('a mistake in restore is reported before any machine is restored', async () => {
@@ -142,24 +146,27 @@ test('a mistake in restore is reported before any machine is restored', async ()
   expect(logs).toContainEqual(expect.stringContaining('has no file for booking'));
 });
 
-async function expectWarnings(options: ServeOptions): Promise<void> {
-  const port = await freePort();
-  await start({ ...options, port });
-  expect(await backUp(at(port, 'booking'))).toContain(`doesn't include "show".`);
-  await stopAll();
+function testWarnings(getOptions: () => ServeOptions): void {
+  test('backup warns about a group, remotes, and senders', async () => {
+    const options = getOptions();
+    const port = await freePort();
+    await start({ ...options, port });
+    expect(await backUp(at(port, 'booking'))).toContain(`doesn't include "show".`);
+    await stopAll();
 
-  const showPort = await freePort();
-  const shows = track(await serve(show, { ...common, ...options, port: showPort }));
-  expect(await backUp(at(showPort))).toBe('');
-  const remotes = `show=http://127.0.0.1:${showPort}`;
-  const bookings = track(await serve(booking, { ...common, ...options, port, remotes }));
-  expect(await backUp(at(port))).toContain(`doesn't include "show".`);
-  await bookings.start('1');
-  await eventually(() => shows.get('1'));
-  expect(await backUp(at(showPort))).toContain(`doesn't include "booking".`);
+    const showPort = await freePort();
+    const shows = track(await serve(show, { ...common, ...options, port: showPort }));
+    expect(await backUp(at(showPort))).toBe('');
+    const remotes = `show=http://127.0.0.1:${showPort}`;
+    const bookings = track(await serve(booking, { ...common, ...options, port, remotes }));
+    expect(await backUp(at(port))).toContain(`doesn't include "show".`);
+    await bookings.start('1');
+    await eventually(() => shows.get('1'));
+    expect(await backUp(at(showPort))).toContain(`doesn't include "booking".`);
+  });
 }
 
-test('backup warns about a group, remotes, and senders', () => expectWarnings({}));
+testWarnings(() => ({}));
 
 describeOnNats('a group in a cluster', () => {
   test('has consistent archives, and backup warns over NATS', async () => {
@@ -170,7 +177,8 @@ describeOnNats('a group in a cluster', () => {
       expect(await backUp(`--nats ${nats} --cluster idle-show`)).toContain('"booking"');
       await stopAll();
       const nodes = ['n0', 'n1', 'n2'];
-      await archiveAndRestore(nodes.map((id) => ({ id, nodes, nats })));
+      const restored = await archiveAndRestore(nodes.map((id) => ({ id, nodes, nats })));
+      expect(await countMissingSeats(restored)).toBe(0);
     } finally {
       await stopAll();
       await server.stop();
@@ -192,12 +200,14 @@ describeOnPostgres('a group on PostgreSQL', () => {
     await shop.booking.start('after-backup');
     await stopAll();
     await runBlock('postgres.md', 'pg_restore', cwd, env);
-    await expectConsistent(await start({ postgres, shards }));
+    const restored = await start({ postgres, shards });
+    expect(await countMissingSeats(restored)).toBe(0);
   });
 
   test('restores the logs of a data directory', async () => {
-    await expectConsistent(await start({ ...getOptions(), restore: await createLogs() }));
+    const restored = await start({ ...getOptions(), restore: await createLogs() });
+    expect(await countMissingSeats(restored)).toBe(0);
   });
 
-  test('gets the warnings of backup', () => expectWarnings({ ...getOptions(), shards: 2 }));
+  testWarnings(() => ({ ...getOptions(), shards: 2 }));
 });
