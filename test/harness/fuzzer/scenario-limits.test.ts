@@ -7,7 +7,7 @@ import { completeOptions } from '../../../src/harness/runner/test-options.ts';
 
 const schemas = defineProtocol({ generate: request({}, { id: Json }) });
 const machine = setup({ schemas }).createMachine({
-  on: { generate: { actions: reply(() => ({ id: 1 })) } },
+  on: { generate: { actions: reply(() => ({ id: 1 })) as never } },
 });
 const workload = 'unique-ids';
 const options = completeOptions({ workload, nodeCount: 1, timeLimit: 1, rate: 20, seed: 1 });
