@@ -1,11 +1,11 @@
 // Prints the CPU time per event and the peak memory, as JSON, for a durable actor with a context of
-// the given size. `actors.mjs` runs it as `node large-context.mjs CHECKOUT BYTES CLIENTS`.
+// the given size. `actors.mjs` runs it as `node large-context.mjs CHECKOUT BYTES CLIENTS [dates]`.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const [checkout, bytes, clients = 1] = process.argv.slice(2);
+const [checkout, bytes, clients = 1, contents] = process.argv.slice(2);
 const load = createRequire(join(checkout, 'package.json'));
 const { serve } = await import(load.resolve('maelstate/service'));
 const { assign, createMachine } = load('xstate');
@@ -13,7 +13,8 @@ const { assign, createMachine } = load('xstate');
 /** Each item is about 80 characters of JSON. */
 const items = Array.from({ length: Number(bytes) / 80 }, (_, index) => ({
   id: `item-${index}`,
-  name: `a thing that is called ${index}`,
+  note:
+    contents === 'dates' ? new Date(1.7e12 + index * 61_234) : `a thing that is called ${index}`,
   price: index * 1.5,
   isNew: index % 2 === 0,
 }));
