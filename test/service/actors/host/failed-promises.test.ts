@@ -1,7 +1,11 @@
 import { Socket } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { assign, createMachine, fromPromise } from 'xstate';
-import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
+import {
+  ActorHostFixture,
+  createDeferred,
+  flushPromises,
+} from '../../../support/actors/actor-host-fixture.ts';
 
 /** An error that refers to a socket, like the errors of HTTP client libraries. */
 class HttpError extends Error {
@@ -55,6 +59,26 @@ test.each(outcomes)(
     expect(unhandled.view('42')).toMatchObject({ status: 'error', error: found });
   },
 );
+
+test('a retry restarts a promise that settled while its failed actor was not in memory', async () => {
+  const { promise, resolve } = createDeferred<void>();
+  let settings = 'not JSON';
+  const paying = {
+    invoke: { src: fromPromise(() => promise), onDone: 'paid' },
+    after: { 5: { guard: () => JSON.parse(settings) } },
+  };
+  const fixture = new ActorHostFixture(
+    createMachine({ initial: 'paying', states: { paying, paid: {} } }),
+  );
+  await fixture.start('42');
+  await fixture.pass(5);
+  await expect(fixture.retry('42')).rejects.toThrow('JSON'); // A rejected request evicts the actor.
+  resolve();
+  await flushPromises();
+  settings = 'false';
+  await fixture.retry('42');
+  expect(fixture.view('42').value).toBe('paid');
+});
 
 test('invoking an actor without an implementation fails with the name of that actor', async () => {
   const paying = { invoke: { src: 'charge', id: 'payment' } };
