@@ -1,4 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
+import { actorRef } from 'maelstate/client';
 import { startActors } from 'maelstate/testing';
 import {
   type AnyStateMachine,
@@ -170,7 +171,7 @@ test.each([
   'whether order.* admits %s with strictErrors = %s is %s for clients and actors',
   async (type, strictErrors, isAdmitted) => {
     const { sender, stock } = startActors({
-      sender: createMachine({ entry: sendTo({ machine: 'stock', id: 'a' } as never, { type }) }),
+      sender: createMachine({ entry: sendTo(actorRef('stock', 'a'), { type }) }),
       stock: { default: createMachine({ on: { 'order.*': { actions: () => {} } } }), strictErrors },
     });
     await stock.start('a');
