@@ -1,4 +1,6 @@
-import { DatabaseError } from './database-error.ts';
+import { TaskQueue } from './task-queue.ts';
+import { withTimeout } from './timing.ts';
+import { TransientError, DatabaseError } from './database-error.ts';
 import {
   CONNECT_TIMEOUT_MS,
   destroyConnection,
@@ -9,38 +11,6 @@ import {
 /** Delay before the next connection attempt. It doubles after each failure. */
 const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1000;
-
-/** Runs tasks one at a time, in order. */
-export class TaskQueue {
-  readonly #waiting = new Set<() => void>();
-  #isBusy = false;
-
-  get isBusy(): boolean {
-    return this.#isBusy;
-  }
-
-  /** @throws DatabaseError if the task cannot start within `waitMs` */
-  async run<T>(task: () => Promise<T>, waitMs: number): Promise<T> {
-    if (this.#isBusy) {
-      await new Promise<void>((resolve, reject) => {
-        const start = () => (clearTimeout(timer), resolve());
-        const timer = setTimeout(() => {
-          this.#waiting.delete(start);
-          reject(new DatabaseError({ message: `timed out behind other statements` }));
-        }, waitMs);
-        this.#waiting.add(start);
-      });
-    }
-    this.#isBusy = true;
-    try {
-      return await task();
-    } finally {
-      const [next] = this.#waiting;
-      this.#isBusy = next !== undefined && this.#waiting.delete(next);
-      next?.();
-    }
-  }
-}
 
 /** Runs one kind of statement on one connection at a time, so that it never waits for another kind. */
 export class Lane {
@@ -117,7 +87,7 @@ export class Lane {
         })
         .finally(() => (this.#connecting = undefined));
       await withTimeout(this.#connecting, CONNECT_TIMEOUT_MS);
-      if (!this.#connection) throw new Error('connection terminated');
+      if (!this.#connection) throw new TransientError('connection terminated');
       this.#backoff = undefined;
       return this.#connection;
     } catch (cause) {
@@ -139,16 +109,4 @@ export class Lane {
     if (connection && destroy) destroyConnection(connection);
     else connection?.release(false);
   }
-}
-
-export class TimeoutError extends Error {}
-
-export function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<T> {
-  return new Promise((resolve, reject) => {
-    // After a blocked event loop, `setImmediate` lets a response that has already arrived win.
-    const expire = () =>
-      setImmediate(() => reject(new TimeoutError(`timed out after ${timeoutMs} ms`)));
-    const timer = setTimeout(expire, timeoutMs);
-    promise.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
 }

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { withTimeout } from '../connection/lane.ts';
+import { withTimeout } from '../connection/timing.ts';
 import { getShardIndex } from '../shards/layout.ts';
 import {
   type ActorPage,
