@@ -1,3 +1,4 @@
+import { MESSAGE_RETENTION } from './mailbox.ts';
 import { parseJson, stringifyLossless } from '../../node/wire/exact-json.ts';
 import type { WatchedChanges } from '../actors/queries/change-feed.ts';
 import type { Tables } from './tables/schema.ts';
@@ -22,6 +23,7 @@ export async function saveWatchedChanges(
   );
 }
 
+/** Deletes every message to the lease, and returns the newest one unless it has expired. */
 export async function takeWatchedChanges({
   database,
   schema,
@@ -29,7 +31,7 @@ export async function takeWatchedChanges({
 }: Tables): Promise<WatchedChanges | undefined> {
   const [row] = await database.write<{ body: string }>(
     `WITH taken AS (DELETE FROM ${schema}.messages WHERE recipient = $1 RETURNING body, sent_at)
-     SELECT body FROM taken WHERE sent_at > now() - interval '30 s' ORDER BY sent_at DESC LIMIT 1`,
+     SELECT body FROM taken WHERE sent_at > now() - ${MESSAGE_RETENTION} ORDER BY sent_at DESC LIMIT 1`,
     [leaseName],
   );
   return row && (parseJson(row.body) as unknown as WatchedChanges);

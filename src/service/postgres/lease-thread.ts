@@ -10,6 +10,15 @@ import type { Tables } from './tables/schema.ts';
 /** How often the main thread shows that it is running. */
 const TICK_MS = 100;
 
+/** The main thread counts as blocked after this long without a tick. */
+const BLOCKED_AFTER_MS = 1.5 * TICK_MS;
+
+/** Twice as many as the main thread makes, because a stall can begin just before a renewal is due. */
+const STALLED_RENEWALS_PER_LEASE = 6;
+
+/** The thread closes its connection after this many renewal intervals without a renewal. */
+const MAX_IDLE_INTERVALS = 10;
+
 interface ThreadData {
   driverPath: string;
   settings: ClientConfig;
@@ -17,6 +26,8 @@ interface ThreadData {
   /** Element 0 is a counter that the main thread increments. */
   ticks: Int32Array;
   tickMs: number;
+  blockedAfterMs: number;
+  disconnectAfterMs: number;
   renewalIntervalMs: number;
   stallMs: number;
 }
@@ -39,14 +50,18 @@ export function startLeaseThread(
       'warning',
     );
   try {
-    const renewalIntervalMs = leaseMs / 6;
+    const renewalIntervalMs = leaseMs / STALLED_RENEWALS_PER_LEASE;
+    const statementTimeoutMs = leaseMs / 2;
+    // A lease that another process has taken has another owner, so this can't take it back.
     const renew = `UPDATE ${schema}.machines SET lease_until = ${getLeaseEnd(leaseMs)} WHERE owner = $1`;
     const workerData: ThreadData = {
       driverPath: createRequire(import.meta.url ?? `${process.cwd()}/`).resolve('pg'),
       settings: { ...getConnectionSettings(url), query_timeout: leaseMs },
-      statement: buildStatement(renew, [processId], leaseMs / 2),
+      statement: buildStatement(renew, [processId], statementTimeoutMs),
       ticks: new Int32Array(new SharedArrayBuffer(4)),
       tickMs: TICK_MS,
+      blockedAfterMs: BLOCKED_AFTER_MS,
+      disconnectAfterMs: MAX_IDLE_INTERVALS * renewalIntervalMs,
       renewalIntervalMs,
       stallMs,
     };
@@ -67,27 +82,41 @@ export function startLeaseThread(
   }
 }
 
-/** The thread runs this function's source text, so it must not refer to anything outside itself. */
+/**
+ * The thread runs this function's source text, so it must not refer to anything outside itself. That
+ * rules out named inner functions, which an application's bundler can wrap in a helper.
+ */
 async function renewDuringStalls(): Promise<void> {
   const data: ThreadData = process.getBuiltinModule('node:worker_threads').workerData;
   const timers = process.getBuiltinModule('node:timers/promises');
   const load = process.getBuiltinModule('node:module').createRequire(data.driverPath);
   const driver = load(data.driverPath) as { Client: typeof Client };
   let client: Client | undefined;
-  for (let [tick, tickedAt, renewedAt] = [-1, 0, 0]; ; await timers.setTimeout(data.tickMs)) {
+  let lastTick = { count: -1, at: 0 };
+  let renewedAt = 0;
+  for (;;) {
     const now = performance.now();
-    if (tick !== Atomics.load(data.ticks, 0)) [tick, tickedAt] = [Atomics.load(data.ticks, 0), now];
-    const isStalled = now - tickedAt > 1.5 * data.tickMs && now - tickedAt <= data.stallMs;
-    try {
-      if (isStalled && now - renewedAt >= data.renewalIntervalMs) {
-        if (!client)
-          await (client = new driver.Client(data.settings).on('error', Boolean)).connect();
+    const count = Atomics.load(data.ticks, 0);
+    if (count !== lastTick.count) lastTick = { count, at: now };
+    const blockedMs = now - lastTick.at;
+    const isStalled = blockedMs > data.blockedAfterMs && blockedMs <= data.stallMs;
+    let hasFailed = false;
+    if (isStalled && now - renewedAt >= data.renewalIntervalMs) {
+      try {
+        if (!client) {
+          client = new driver.Client(data.settings).on('error', () => {});
+          await client.connect();
+        }
         await client.query(data.statement);
         renewedAt = now;
+      } catch {
+        hasFailed = true; // The main thread reports database errors.
       }
-      if (now - renewedAt < 10 * data.renewalIntervalMs) continue;
-    } catch {} // The main thread reports database errors.
-    client?.end().catch(Boolean);
-    client = undefined;
+    }
+    if (hasFailed || now - renewedAt >= data.disconnectAfterMs) {
+      client?.end().catch(() => {});
+      client = undefined;
+    }
+    await timers.setTimeout(data.tickMs);
   }
 }

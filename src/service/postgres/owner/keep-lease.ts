@@ -1,6 +1,6 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../connection/timing.ts';
 import { type DatabaseError, LOCK_TIMEOUT } from '../connection/database-error.ts';
-import type { Lease } from '../tables/lease.ts';
+import { type Lease, RENEWALS_PER_LEASE } from '../tables/lease.ts';
 import type { ActorClock } from './actor-clock.ts';
 import { createTakeoverError } from './committer.ts';
 
@@ -19,28 +19,40 @@ export async function keepLease(
   signal: AbortSignal,
   onRenewed: () => void,
 ): Promise<void> {
-  const intervalMs = lease.durationMs / 3;
-  let unreachableSince: number | undefined;
-  for (let delayMs = intervalMs; await sleep(delayMs, signal);) {
+  /** Returns `false` if the database failed. */
+  const tryRenew = async () => {
     const sentAt = clock.now();
-    const serverTime = await lease.renew(sentAt).catch((error: Error) => error);
-    if (serverTime === undefined) throw createTakeoverError();
-    if (typeof serverTime === 'number') {
-      [unreachableSince, delayMs] = [undefined, intervalMs];
-      clock.synchronize(sentAt, serverTime);
-      onRenewed();
-      continue;
-    }
-    delayMs = RETRY_MS;
-    const current = await lease.read().catch((error: DatabaseError) => error);
-    if (!(current instanceof Error) && current.holder !== processId) throw createTakeoverError();
-    // No process can take over while the table is locked.
-    if (!(current instanceof Error) || current.code === LOCK_TIMEOUT) unreachableSince = undefined;
-    else if (unreachableSince === undefined) unreachableSince = performance.now();
-    else if (performance.now() - unreachableSince > lease.durationMs) throw current;
+    const result = await lease.renew(sentAt).catch((error: Error) => error);
+    if (result === undefined) throw createTakeoverError();
+    if (typeof result !== 'number') return false;
+    clock.synchronize(sentAt, result);
+    onRenewed();
+    return true;
+  };
+
+  const intervalMs = lease.durationMs / RENEWALS_PER_LEASE;
+  let unreachableSince: number | undefined;
+  await sleep(intervalMs, signal);
+  while (!signal.aborted) {
+    const isRenewed = await tryRenew();
+    const error = isRenewed ? undefined : await confirmHolder(lease, processId);
+    if (error) {
+      unreachableSince ??= performance.now();
+      if (performance.now() - unreachableSince > lease.durationMs) throw error;
+    } else unreachableSince = undefined;
+    await sleep(isRenewed ? intervalMs : RETRY_MS, signal);
   }
 }
 
-/** Returns `false` if the signal is aborted first. */
-export const sleep = (ms: number, signal: AbortSignal) =>
-  delay(ms, true, { signal }).catch(() => false);
+/**
+ * Checks that this process still holds the lease. Returns the database's error if it can't tell.
+ *
+ * @throws RpcError if another process took over
+ */
+async function confirmHolder(lease: Lease, processId: string): Promise<Error | undefined> {
+  const current = await lease.read().catch((error: DatabaseError) => error);
+  // No process can take over while the table is locked.
+  if (current instanceof Error) return current.code === LOCK_TIMEOUT ? undefined : current;
+  if (current.holder !== processId) throw createTakeoverError();
+  return undefined;
+}

@@ -1,3 +1,4 @@
+import { sleep } from '../connection/timing.ts';
 import type { ActorHost } from '../../actors/host/actor-host.ts';
 import { forEachChunked } from '../../actors/queries/for-each-chunked.ts';
 import { WAKE_ON_TAKEOVER } from '../../actors/system/persisted-actor.ts';
@@ -10,7 +11,6 @@ import { eraseKeys } from '../tables/erasure-queue.ts';
 import { expireKeys, importKeys } from '../tables/key-table.ts';
 import { addWakeups, getWakeTime } from '../tables/wakeup-table.ts';
 import { createBatchReader } from './batch-reader.ts';
-import { sleep } from './keep-lease.ts';
 import type { OwnerAccess } from './owner-access.ts';
 import type { SharedScans } from './shared-scans.ts';
 import { WAKEUP_POLL_MS, WakeupPoller } from './wakeup-poller.ts';
@@ -20,6 +20,12 @@ const CHECK_INTERVAL_MS = 250;
 const RETRY_MS = 1000;
 
 const KEY_EXPIRY_INTERVAL_MS = 10_000;
+
+/** Fewer consecutive failures are usually a brief lock or a lost connection. */
+const FAILURES_BEFORE_WARNING = 3;
+
+/** A shard stores its size again after it has changed by one of this many parts of the limit. */
+const SIZE_REPORT_STEPS = 1000;
 
 /** The owner's background tasks. Requests never wait for them, and they end with the ownership. */
 export class Maintenance {
@@ -36,13 +42,8 @@ export class Maintenance {
     const { options, signal } = this.#owner;
     signal.throwIfAborted();
     const passAt = Math.max(...passes.map(({ at }) => at));
-    await this.#drain(
-      eraseKeys(
-        options.tables,
-        passAt,
-        passes.some(({ isFinal }) => isFinal),
-      ),
-    );
+    const isFinal = passes.some((pass) => pass.isFinal);
+    await this.#drain(eraseKeys(options.tables, passAt, isFinal));
   });
 
   constructor(owner: OwnerAccess, host: ActorHost, scans: SharedScans) {
@@ -74,8 +75,9 @@ export class Maintenance {
         () => this.#shareLength(),
         CHECK_INTERVAL_MS,
       );
-    if (tables.shard?.index) return;
-    void this.#run('delete expired keys', () => this.#expireKeys(), KEY_EXPIRY_INTERVAL_MS);
+    // All shards share the table of keys, so only the first shard deletes from it.
+    if ((tables.shard?.index ?? 0) === 0)
+      void this.#run('delete expired keys', () => this.#expireKeys(), KEY_EXPIRY_INTERVAL_MS);
   }
 
   /** Deletes the idempotency keys of all deleted actors. */
@@ -86,20 +88,22 @@ export class Maintenance {
   /** Runs a task until it succeeds, or repeatedly if there is an interval. */
   async #run(description: string, task: () => Promise<void>, intervalMs?: number): Promise<void> {
     const { signal, options } = this.#owner;
-    for (let failureCount = 0; !signal.aborted;) {
+    let failureCount = 0;
+    while (!signal.aborted) {
       try {
         await task();
         if (intervalMs === undefined) return;
         failureCount = 0;
       } catch (error) {
-        // A single failure is usually a brief lock or a lost connection.
-        if (++failureCount === 3)
+        failureCount++;
+        if (failureCount === FAILURES_BEFORE_WARNING)
           options.log(`Cannot ${description}. ${(error as Error).message} (retrying)`, 'warning');
       }
       await sleep(failureCount > 0 ? RETRY_MS : (intervalMs as number), signal);
     }
   }
 
+  /** Runs the steps of a long task, and stops between two steps if the ownership has ended. */
   async #drain(steps: AsyncIterable<unknown>): Promise<void> {
     for await (const _ of steps) this.#owner.signal.throwIfAborted();
   }
@@ -120,7 +124,7 @@ export class Maintenance {
       const outdated: string[] = [];
       await forEachChunked(page, ([id, actor]) => {
         usedCharts.add(actor.chart ?? 0).add((actor.before ?? actor).chart ?? 0);
-        // The poller wakes the others.
+        // The poller wakes an actor that every new owner must run, and that migrates it.
         if (
           getWakeTime(actor) !== WAKE_ON_TAKEOVER &&
           storage.needsMigration(actor, owner.state.charts)
@@ -148,7 +152,7 @@ export class Maintenance {
     const { tables, storage } = owner.options;
     const { length: reported = 0 } = owner.owned.notes;
     const { length = reported } = owner;
-    if (Math.abs(length - reported) > storage.maxStateLength / 1000)
+    if (Math.abs(length - reported) > storage.maxStateLength / SIZE_REPORT_STEPS)
       await owner.submit({ notes: { length } });
     const others = (await readShardNotes(tables)).notes.filter(
       (_, index) => index !== tables.shard?.index,
@@ -156,6 +160,7 @@ export class Maintenance {
     owner.otherShardsLength = others.reduce((sum, notes) => sum + (notes.length ?? 0), 0);
   }
 
+  /** Applies each erasure that the store schedules to the table of keys, and records that it did. */
   async #eraseKeys(): Promise<void> {
     const owner = this.#owner;
     const { dueAt = Infinity } = owner.state.erasure ?? {};
