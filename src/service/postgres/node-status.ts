@@ -2,6 +2,7 @@ import type { Metric } from '../../node/api/metric.ts';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
 import type { ActorProgram } from '../actors/actor-storage.ts';
 import { gaugeMetric } from '../http/metric.ts';
+import type { Owner } from './owner/owner.ts';
 import type { Shard } from './shard.ts';
 import type { Tables } from './tables/schema.ts';
 
@@ -10,7 +11,12 @@ export const ENGINE_VERSION = 3;
 
 const sum = (numbers: readonly number[]) => numbers.reduce((total, number) => total + number, 0);
 
-/** @param others the other processes that are known to be running */
+/**
+ * Describes this process in the status format that all back ends share. The fencing token stands in
+ * for Raft's term, and the sequence number for its log indexes.
+ *
+ * @param others the other processes that are known to be running
+ */
 export function describeShards(
   options: { program: ActorProgram; tables: Tables; shardCount: number | undefined },
   shards: readonly Shard[],
@@ -20,9 +26,7 @@ export function describeShards(
   const ownerIds = shards.map(({ ownerId }) => ownerId);
   const seq = sum(shards.map(({ owner, state }) => (owner ?? state).seq));
   const { maxStateLength, store } = options.program.actorStorage;
-  // Without a limit, a process knows only the size of its own shards.
-  const known = owners.map(({ length = NaN, otherShardsLength }) => length + otherShardsLength);
-  const stateLength = maxStateLength < Infinity ? Math.max(...known) : sum(known);
+  const stateLength = getStateLength(owners, maxStateLength < Infinity);
   const full = owners.find(({ isFull }) => isFull)?.fullMessage;
   return {
     role: owners.length > 0 ? 'owner' : 'standby',
@@ -36,7 +40,7 @@ export function describeShards(
     appliedIndex: seq,
     logEntries: 0,
     snapshotLength: 0,
-    ...(owners.length > 0 && stateLength >= 0 && { stateLength }),
+    ...(stateLength !== undefined && { stateLength }),
     ...(owners.length > 0 && maxStateLength < Infinity && { maxStateLength }),
     ...(full !== undefined && { full }),
     lag: {},
@@ -46,6 +50,16 @@ export function describeShards(
     ...(options.shardCount !== undefined && { shards: ownerIds.map((id) => id || null) }),
     versions: { engine: ENGINE_VERSION, service: store.version },
   };
+}
+
+/**
+ * Returns the size of the state, or `undefined` until this process owns actors and has counted them.
+ * With a limit, each owner knows the total. Without one, a process knows only its own shards.
+ */
+function getStateLength(owners: readonly Owner[], hasLimit: boolean): number | undefined {
+  if (owners.length === 0 || owners.some(({ length }) => length === undefined)) return undefined;
+  const lengths = owners.map(({ length = 0, otherShardsLength }) => length + otherShardsLength);
+  return hasLimit ? Math.max(...lengths) : sum(lengths);
 }
 
 /** Returns the metrics of the whole machine. It omits a metric that some shard cannot report, because a partial sum would mislead. */

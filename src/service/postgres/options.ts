@@ -7,7 +7,9 @@ import type { ServiceStartOptions } from '../start-options.ts';
 /** Returns an option's name as the user writes it. */
 export type OptionNamer = (option: keyof ServiceStartOptions | 'dataDir') => string;
 
-const DAY_MS = 86_400_000;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const MB = 1_000_000;
 
 /** The numeric options that apply only to PostgreSQL. `title` is the unit. */
 export const postgresOptions = {
@@ -69,8 +71,8 @@ export function resolvePostgresOptions(options: ServiceStartOptions, nameOf: Opt
     shardCount: options.shards === undefined ? undefined : resolve('shards'),
     leaseMs: resolve('leaseTimeout'),
     stallMs: resolve('stallTimeout'),
-    cacheBytes: resolve('cacheSize') * 1_000_000,
-    keyRetentionMs: resolve('keyRetention') * 3_600_000,
+    cacheBytes: resolve('cacheSize') * MB,
+    keyRetentionMs: resolve('keyRetention') * HOUR_MS,
   };
 }
 

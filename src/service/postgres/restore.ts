@@ -26,11 +26,12 @@ import type { Tables } from './tables/schema.ts';
 /** Rows per statement, for the entries that are in memory. */
 const PAGE_SIZE = 1000;
 
-/** How each table's columns after `machine` are read from a row as JSON. */
+/** How each table's columns after `machine` are read from a row as JSON. See `toActorRow` and `toKeyRow`. */
 const COLUMNS = {
   actors: 'item->>0, item->>1, item->2, item->3, to_timestamp((item->>4)::float8 / 1000), item->>5',
   entries: 'item->>0, item->>1',
   // Backups record only the order of keys, newest first, so their retention period starts again.
+  // Each key is dated one microsecond before the previous key, which preserves that order.
   idempotency_keys:
     'item->>0, item->>1, item->>2, extract(epoch FROM now()) * 1000 - (item->>3)::float8 / 1000',
 };
@@ -123,6 +124,7 @@ function writeState(
     if (current.hasStoredActor) return undefined;
     // A running process would keep using its own number of shards.
     if (current.isRunning) checkShardCount(machine, current.header, shardCount);
+    // Removes what an empty service left behind, including the rows of its shards.
     await query(
       `DELETE FROM ${schema}.entries WHERE machine = ANY ($2);
        DELETE FROM ${schema}.machines WHERE machine = ANY ($2) AND machine <> $1`,
@@ -140,6 +142,7 @@ function writeState(
         BULK_TIMEOUT_MS,
       );
     }
+    // Like a takeover, this advances `seq`, so a running owner's next write fails.
     await query(
       `UPDATE ${schema}.machines SET header = $2, owner = '', lease_until = '-infinity', seq = seq + 2
        WHERE machine = $1 RETURNING ${REQUIRE_FLUSH}`,
@@ -149,6 +152,7 @@ function writeState(
   });
 }
 
+/** Yields the rows of a backup in batches. The newest idempotency keys also go into `entries`. */
 async function* listRows(
   storage: ActorStorage,
   state: StoreState,

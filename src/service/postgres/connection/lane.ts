@@ -21,7 +21,9 @@ export class Lane {
   #connection: PostgresConnection | undefined;
   /** A request that outlived its timeout keeps its place in the pool's queue. */
   #connecting: Promise<void> | undefined;
+  /** Set while the lane is suspended. See `suspendUntil`. */
   #beforeConnect: (() => Promise<void>) | undefined;
+  /** After a failed connection attempt, statements fail with the same error until this time. */
   #backoff: { error: DatabaseError; delayMs: number; until: number } | undefined;
 
   constructor(pool: PostgresPool, isReserved: boolean) {
@@ -83,6 +85,7 @@ export class Lane {
         .then((connection) => {
           connection.on('error', this.discard);
           this.#connection = connection;
+          // The statement that asked for the connection may have timed out.
           if (!this.#isReserved && !this.#queue.isBusy) this.#release();
         })
         .finally(() => (this.#connecting = undefined));
@@ -93,7 +96,8 @@ export class Lane {
     } catch (cause) {
       const error = cause instanceof DatabaseError ? cause : new DatabaseError(cause);
       const delayMs = backoff ? Math.min(2 * backoff.delayMs, MAX_BACKOFF_MS) : MIN_BACKOFF_MS;
-      const until = performance.now() + delayMs * (0.5 + Math.random() / 2);
+      const jitter = 0.5 + Math.random() / 2;
+      const until = performance.now() + delayMs * jitter;
       this.#backoff = { error, delayMs, until };
       throw error;
     }

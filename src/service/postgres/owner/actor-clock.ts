@@ -45,16 +45,18 @@ export class ActorClock {
 
   /** Compares the clocks after a statement that was sent at `sentAt`, by this clock, returned the server's time. */
   synchronize(sentAt: number, serverTime: number): void {
-    const [minOrigin, maxOrigin] = [
-      serverTime - performance.now(),
-      this.#origin + serverTime - sentAt,
-    ];
+    // The server read its clock at some time between the statement and the response.
+    const minOrigin = serverTime - performance.now();
+    const maxOrigin = this.#origin + serverTime - sentAt;
+    // Each reading tightens the upper bound, unless the server's clock has jumped past that bound.
     const hasJumped = minOrigin > this.#maxOrigin;
     this.#maxOrigin = hasJumped ? maxOrigin : Math.min(this.#maxOrigin, maxOrigin);
     this.#origin = Math.max(this.#origin, minOrigin);
     this.#systemOrigin = getSystemOrigin();
-    const [least, most] = [sentAt - serverTime, this.now() - serverTime];
-    if (this.offset < least - TOLERANCE_MS || this.offset > most + TOLERANCE_MS)
-      this.offset = Math.max(0, Math.round(least));
+    // Every change of the offset causes a write, so it stays while the reading is consistent with it.
+    const minOffset = sentAt - serverTime;
+    const maxOffset = this.now() - serverTime;
+    if (this.offset < minOffset - TOLERANCE_MS || this.offset > maxOffset + TOLERANCE_MS)
+      this.offset = Math.max(0, Math.round(minOffset));
   }
 }

@@ -9,11 +9,14 @@ type Group = ActorSummary['groups'][number];
 /** Counts the stored actors with one scan of the table, and then follows the owner's commits. */
 export class ActorCounts {
   readonly #groups = new Map<string, Group>();
-  /** The actors that have running promises. Every new owner writes all of them. */
+  /**
+   * The actors that have running promises, for finding stuck ones. Every new owner writes all of them.
+   * Their `count` is 0, because `#groups` already counts them.
+   */
   readonly #running = new Map<string, ActorGroup>();
   /** The changes since the scan started, each with the sequence number of its write. */
   #pending: [seq: number, change: Group][] | undefined;
-  /** The last write that the scan saw. */
+  /** The last write that the scan saw, or `Infinity` until the scan has finished. */
   #scannedSeq = Infinity;
   #bytes = 0;
 
@@ -28,7 +31,8 @@ export class ActorCounts {
 
   /** @param summarize must read the table after it is called */
   async scan(summarize: () => Promise<ActorSummary>): Promise<void> {
-    const pending: [number, Group][] = (this.#pending = []);
+    const pending: [number, Group][] = [];
+    this.#pending = pending;
     try {
       const { seq, groups } = await summarize();
       this.#scannedSeq = seq;
@@ -63,10 +67,11 @@ export class ActorCounts {
 
   #add(change: Group): void {
     const { status, value } = change;
-    const key = `${status} ${typeof value === 'string' ? ` ${value}` : toCanonicalJson(value)}`;
-    const group = this.#groups.get(key);
+    const key = `${status} ${toCanonicalJson(value)}`;
+    const group = this.#groups.get(key) ?? { ...change, count: 0 };
+    group.count += change.count;
     this.#bytes += change.bytes;
-    if (!group) this.#groups.set(key, change);
-    else if ((group.count += change.count) === 0) this.#groups.delete(key);
+    if (group.count === 0) this.#groups.delete(key);
+    else this.#groups.set(key, group);
   }
 }

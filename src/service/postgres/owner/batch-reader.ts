@@ -13,7 +13,9 @@ export function createBatchReader<Key = void, Result = void>(
   read: (keys: [Key, ...Key[]]) => Promise<Result>,
   waitForMore: () => Promise<unknown> = () => nextTurn(),
 ): (key: Key) => Promise<Result> {
+  /** The batch that still accepts keys, because its read hasn't started. */
   let open: { keys: Set<Key>; result: Promise<Result> } | undefined;
+  /** Resolves when the latest batch has ended. Reads never overlap. */
   let previous: Promise<unknown> = Promise.resolve();
   return (key) => {
     if (!open || open.keys.size >= MAX_BATCH_SIZE) {

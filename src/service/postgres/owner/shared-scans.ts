@@ -17,6 +17,9 @@ import type { OwnerAccess } from './owner-access.ts';
 /** How long a scan waits for shards that are starting. */
 const MAX_WAIT_MS = 3000;
 
+/** The least growth between two trims, so that a history just below its limit isn't scanned constantly. */
+const MIN_HEADROOM_FRACTION = (1 - TRIMMED_FRACTION) / 4;
+
 interface ActorVisitor {
   tables: Tables;
   visit(page: ActorPage): Promise<void>;
@@ -91,12 +94,14 @@ export class SharedScans {
     if (headroomBefore > 0) return;
     const { bytes } = storage.history;
     const remaining = await trimHistory(tables, storage.history);
-    // The minimum keeps a history that stays just below its limit from being scanned constantly.
-    const headroom = Math.max(bytes - remaining, (bytes * (1 - TRIMMED_FRACTION)) / 4);
+    const headroom = Math.max(bytes - remaining, bytes * MIN_HEADROOM_FRACTION);
+    // Other processes write history too, so this one gets only the share of its shards.
     const share = Math.min(1, this.#ownerCount / (tables.shard?.count ?? 1));
+    // The entries that were committed during the trim still count.
     this.#historyHeadroom += headroom * share - headroomBefore;
   }
 
+  /** Returns a function whose concurrent callers share one scan. */
   #share<Request, Result>(scan: (requests: [Request, ...Request[]]) => Promise<Result>) {
     const waitForOwners = async () => {
       while (this.#starting.size > 0) await Promise.all(this.#starting).then(() => nextTurn());

@@ -13,7 +13,7 @@ const MAX_DEFINITIONS = 100;
 
 const getRowPrefix = ({ machine }: Tables) => `${machine}@`;
 
-/** Selects the definitions, given their prefix as `$1`. Another machine's name can have that prefix too. */
+/** Selects the definitions, given their prefix as `$1`. Another machine's name can have that prefix too, but no lease has the token -1. */
 const IS_DEFINITION = `starts_with(machine, $1) AND token = -1`;
 
 /**
@@ -47,6 +47,8 @@ export class DefinitionRegistry implements Definitions {
     const { digest, version } = storage.identifyDefinition();
     const prefix = getRowPrefix(tables);
     // Unlike a counter, a time also orders the deliveries that are restored into an empty schema.
+    // A new definition is later than every known one, even if the clock was set back. A known
+    // definition keeps its time, so a rollback doesn't make it the latest.
     const [row] = await database.control<{ clock: number; header: string }>(
       `DELETE FROM ${schema}.machines WHERE machine <> $2 AND machine IN (
          SELECT machine FROM ${schema}.machines WHERE ${IS_DEFINITION}

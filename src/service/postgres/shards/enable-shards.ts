@@ -21,7 +21,8 @@ import {
  */
 export async function enableShards(tables: Tables, storage: ActorStorage, count?: number) {
   const { database, schema, machine } = tables;
-  const readHeader = async (query: Query, lock = '') => {
+  /** Returns the machine's row, or `undefined` if the machine already has the configured layout. */
+  const readIfUndivided = async (query: Query, lock = '') => {
     const [row] = await query<{ header: string | null; clock: number }>(
       `SELECT header, clock FROM ${schema}.machines WHERE machine = $1 ${lock}`,
       [machine],
@@ -30,9 +31,9 @@ export async function enableShards(tables: Tables, storage: ActorStorage, count?
     checkShardCount(machine, header, count);
     return JSON.parse(header ?? '{}').shards === count ? undefined : { header, clock };
   };
-  if (!(await readHeader(database.control)) || count === undefined) return false;
+  if (!(await readIfUndivided(database.control)) || count === undefined) return false;
   return database.transaction(async (query) => {
-    const current = await readHeader(query, 'FOR UPDATE');
+    const current = await readIfUndivided(query, 'FOR UPDATE');
     if (!current) return false;
     const run: Query = (text, values) => query(text, values, BULK_TIMEOUT_MS);
     const rows = await run<{ key: string; data: string }>(
@@ -42,17 +43,17 @@ export async function enableShards(tables: Tables, storage: ActorStorage, count?
     const { state, notes } = decodeState(storage, current.header, rows.map(parseData<Json>));
     if (!notes.isIndexed) {
       const now = Math.max(Number(current.clock), Date.now());
-      for await (const _ of importKeys(tables, state.erasure?.keys ?? {}, now, run));
+      for await (const _ of importKeys(tables, state.erasure?.keys ?? {}, now, run)) {
+        // Each step copies one page.
+      }
     }
-    // An outbox goes to its sender's shard. Every shard must recognize earlier deliveries.
-    const everyIndex = [...Array(count).keys()];
     const targets = rows.flatMap((row) => {
       const [map, id] = parseData(row);
-      const indexes =
-        map === 'sent' ? [getShardIndex(id, count)] : map === 'traffic' ? [0] : everyIndex;
-      return indexes.map((index) => [row.key, String(index)] as const);
+      return listTargetShards(map, id, count).map((index) => [row.key, String(index)] as const);
     });
     const { version } = storage.store;
+    // Moves the entries and the wakeups to their shards. Each shard's lease continues the machine's
+    // sequence number, token, and clock, so none goes back. The last statement fences the owner.
     await run(
       `INSERT INTO ${schema}.entries SELECT $2 || index, key, data
        FROM ${schema}.entries JOIN unnest($3::text[], $4::text[]) AS target (key, index) USING (key)
@@ -65,14 +66,21 @@ export async function enableShards(tables: Tables, storage: ActorStorage, count?
        UPDATE ${schema}.machines SET owner = '', lease_until = '-infinity', seq = seq + 2, header = $6
        WHERE machine = $1 RETURNING ${REQUIRE_FLUSH}`,
       [
-        machine,
-        getShardPrefix(machine),
-        targets.map(([key]) => key),
-        targets.map(([, index]) => index),
-        encodeHeader(version, state, { ...notes, migratedTo: undefined }),
-        JSON.stringify({ version: SHARDED_VERSION, shards: count, charts: state.charts }),
+        machine, // $1
+        getShardPrefix(machine), // $2
+        targets.map(([key]) => key), // $3
+        targets.map(([, index]) => index), // $4
+        encodeHeader(version, state, { ...notes, migratedTo: undefined }), // $5, for each shard
+        JSON.stringify({ version: SHARDED_VERSION, shards: count, charts: state.charts }), // $6
       ],
     );
     return true;
   });
+}
+
+/** Returns the shards that get a copy of an entry in a resident map. */
+function listTargetShards(map: string, id: string, count: number): number[] {
+  if (map === 'sent') return [getShardIndex(id, count)]; // An outbox goes with its sender.
+  if (map === 'traffic') return [0]; // The counters of all shards are added up.
+  return [...Array(count).keys()]; // Every shard must recognize earlier deliveries.
 }

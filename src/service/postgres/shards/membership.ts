@@ -10,6 +10,9 @@ import { getShardPrefix } from './layout.ts';
  * after it has expired. A process that is shutting down keeps its row just expired.
  */
 
+/** How long an expired row is kept, as an SQL interval. */
+const MEMBER_RETENTION = `interval '1 min'`;
+
 export const getMemberName = ({ machine, processId }: Tables) =>
   getShardPrefix(machine) + processId;
 
@@ -27,7 +30,7 @@ export async function renewMembership(tables: Tables, leaseMs: number): Promise<
   await database.control(
     `INSERT INTO ${schema}.machines (machine, owner, lease_until) VALUES ($1 || $2, $2, ${getLeaseEnd(leaseMs)})
      ON CONFLICT (machine) DO UPDATE SET lease_until = excluded.lease_until;
-     DELETE FROM ${schema}.machines WHERE machine = $1 || owner AND lease_until < now() - interval '1 min'`,
+     DELETE FROM ${schema}.machines WHERE machine = $1 || owner AND lease_until < now() - ${MEMBER_RETENTION}`,
     [getShardPrefix(machine), processId],
   );
 }
@@ -55,8 +58,8 @@ export function listMembers({ machine, processId }: Tables, leases: Map<string, 
  */
 export function getShare(processId: string, others: readonly string[], owners: readonly string[]) {
   const count = (id: string) => owners.filter((owner) => owner === id).length;
-  const rank = others.filter(
-    (id) => (count(id) - count(processId) || (id < processId ? 1 : -1)) > 0,
-  );
-  return Math.ceil((owners.length - rank.length) / (others.length + 1));
+  const ownCount = count(processId);
+  const isAhead = (id: string) => (count(id) === ownCount ? id < processId : count(id) > ownCount);
+  const rank = others.filter(isAhead).length;
+  return Math.ceil((owners.length - rank) / (others.length + 1));
 }

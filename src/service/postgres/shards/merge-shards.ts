@@ -37,6 +37,7 @@ export async function readUnsharded(
     charts,
     token: Math.max(...all.map(({ token }) => token)),
     lastGone: Math.max(...all.map(({ lastGone = 0 }) => lastGone)),
+    // The schedule with the most passes left covers the deleted actors of every shard.
     erasure: all
       .map(({ erasure }) => erasure)
       .toSorted((a, b) => (b?.left ?? 0) - (a?.left ?? 0))[0],
@@ -47,6 +48,7 @@ export async function readUnsharded(
   };
 }
 
+/** Adds up the traffic counters, and unites the records of received deliveries. An outbox is in only one shard. */
 function mergeEntries(entries: readonly Entry[]): Iterable<Entry> {
   const merged = new Map<string, Entry>();
   for (const [storedMap, key, value] of entries) {
@@ -61,6 +63,7 @@ function mergeEntries(entries: readonly Entry[]): Iterable<Entry> {
   return merged.values();
 }
 
+/** Unites two sets of received sequence numbers. Ranges that overlap or touch become one range. */
 function mergeStreams(a: StreamRecord, b: StreamRecord): StreamRecord {
   const numbers: [first: number, last: number][] = [];
   for (const [first, last] of [...a.numbers, ...b.numbers].toSorted(([x], [y]) => x - y)) {

@@ -54,6 +54,7 @@ export class ShardRouter {
     );
     const error = responses.find(isError);
     if (error) {
+      // If another shard has already resent or dropped events, the error must not be definite.
       const hadEffect = responses.some(({ events }) => typeof events === 'number' && events > 0);
       return hadEffect ? { ...error, code: errorCodes.timeout } : error;
     }

@@ -51,6 +51,7 @@ export async function registerSharedVersion(tables: Tables, storage: ActorStorag
     const isChecked = notes.every(({ migratedTo }) => migratedTo === storage.migrationKey);
     const used = isChecked ? notes.flatMap(({ usedCharts = [] }) => usedCharts) : undefined;
     const charts = registerMachineVersion(storage, header.charts, used);
+    // Updates nothing if another shard has changed the row since it was read. The loop then retries.
     const updated = await database.write(
       `UPDATE ${schema}.machines SET seq = seq + 1, header = $3 WHERE machine = $1 AND seq = $2
        RETURNING ${REQUIRE_FLUSH}`,

@@ -44,6 +44,8 @@ export async function* scanActors(
   const filter = buildFilter(tables, conditions, (value) => `$${values.push(value)}`);
   const scope = conditions.shards ? selectShards(conditions.shards) : 'true';
   for (;;) {
+    // `start` is the size of the preceding rows, so a page has at least one row, however large.
+    // `found` counts the rows before that cut, which tells a cut page from the last page.
     const rows = await database.scan<{ id: string; data: string; found: number }>(
       `${filter === 'true' ? IN_INDEX_ORDER : ''} SELECT id, data, found FROM (
          SELECT *, count(*) OVER () AS found, sum(size) OVER (ORDER BY id) - size AS start FROM (
@@ -61,11 +63,17 @@ export async function* scanActors(
   }
 }
 
+/**
+ * Returns an SQL condition that every matching actor meets. The caller filters the rows exactly.
+ *
+ * @param bind adds a value to the statement, and returns its placeholder
+ */
 function buildFilter(
   tables: Tables,
   { status, state, tagged, context = [] }: ActorConditions,
   bind: (value: SqlValue) => string,
 ): string {
+  // Replaces the characters that `jsonb` can't store, as the stored value did.
   const toText = (text: string) => JSON.parse(toJsonb(text)) as string;
   const getChild = (path: readonly string[], depth: number) =>
     `(value #> ${bind(path.slice(0, depth).map(toText))}::text[])`;
@@ -75,6 +83,7 @@ function buildFilter(
   const parts = ['true'];
   if (status === 'stuck') {
     const names = listShards(tables, tables.shard?.count).map(({ leaseName }) => leaseName);
+    // Only an actor with running work can be stuck, and such an actor has no positive wake time.
     const running = `${tables.schema}.wakeups WHERE machine = ANY (${bind(names)}) AND wake_at <= 0`;
     parts.push(`id IN (SELECT id FROM ${running})`);
   } else if (status !== undefined) parts.push(`status = ${bind(status)}`);
@@ -92,6 +101,7 @@ function buildFilter(
     parts.push(`(${['false', ...alternatives.map((text) => text || 'true')].join(' OR ')})`);
   }
   for (const { names, values } of context) {
+    // A JSON path that finds one of the values below these names, with any levels in between.
     const steps = names.map((name) => `.${toJsonb(name)}.**`).join('');
     const test = values.map((value) => `@ == ${toJsonb(value)}`).join(' || ');
     parts.push(`context @? ${bind(`lax $.**${steps} ? (${test})`)}`);
@@ -119,6 +129,7 @@ export async function summarizeActors(shards: ShardTables): Promise<Map<string, 
   const [{ database, schema, machine, shard }] = shards;
   const indexes = new Map(shards.map((tables) => [tables.leaseName, tables.shard?.index ?? 0]));
   type Row = Record<'name' | 'seq' | 'status' | 'value' | 'count' | 'bytes', string>;
+  // One statement sees one snapshot, so `seq` matches the counts. An empty shard has a NULL status.
   const rows = await database.scan<Row>(
     `WITH groups AS MATERIALIZED (
        SELECT ${shard ? toShardIndexSql(shard.count) : '0'} AS index, status, value,

@@ -54,7 +54,8 @@ export const isWriteFunctionOutdated = (schema: string) => `NOT EXISTS (
  *
  * The server caches a function's plans, even behind PgBouncer. The function returns errors instead
  * of raising them, which keeps the statement, and the users' data in it, out of the server's log.
- * It updates the lease last, so that a write that waits for a lock never blocks a takeover.
+ * It updates the lease last, so that a write that waits for a lock never blocks a takeover. That
+ * update repeats the check of the owner and `seq`. If it finds no row, every change is rolled back.
  */
 export const buildWriteFunction = (schema: string) => `
 CREATE OR REPLACE FUNCTION ${schema}.write_changes(
@@ -103,7 +104,22 @@ BEGIN${buildRowWrites(schema, `RAISE EXCEPTION 'rolled back'`)}
   RAISE EXCEPTION 'rolled back';
 END $dry_run$`;
 
-/** @param onDuplicates the statement to run if an idempotency key is already stored */
+/**
+ * Returns the statements that write `RowChanges`. They check the idempotency keys before they write
+ * any row, so a repeated request changes nothing. `p_lease` equals `p_machine` unless the machine has
+ * shards, which keep no keys in `entries`, and order their history by time instead of by `seq`.
+ *
+ * Each `item` is an array with these positions:
+ *
+ * - `keys`: 0 key, 1 actor ID, 2 data, 3 key in `entries`, 4 whether the key may exist, and 5 its key
+ *   in the other generation, if `entries` must be checked too
+ * - `actors`: 0 ID, 1 status, 2 value, 3 context, 4 time of the change in milliseconds, 5 data
+ * - `entries`: 0 key, 1 data
+ * - `wakeups`: 0 ID, 1 time, 2 original ID
+ * - `history`: 0 ID, 1 version, 2 data
+ *
+ * @param onDuplicates the statement to run if an idempotency key is already stored
+ */
 const buildRowWrites = (schema: string, onDuplicates: string) => `
   PERFORM set_config('lock_timeout', '${ROW_LOCK_TIMEOUT_MS}', true);
   IF changes ? 'keys' THEN

@@ -50,9 +50,11 @@ const isActorMissing = (schema: string, id: string) =>
  */
 export async function* fillErasureQueue(shards: ShardTables) {
   const [{ database, schema, machine }] = shards;
-  for (let after: string | null = ''; after !== null; yield) {
+  let after: string | null = '';
+  while (after !== null) {
     type Page = { last: string | null; missing: [data: string, markedAt: number | null][] | null };
-    // Those releases mark the keys themselves in their first pass.
+    // Returns one key of each missing actor in the page. A release without the queue marks the keys
+    // themselves in its first pass, so an actor counts as marked if all of those keys are.
     const [page]: Page[] = await database.scan(
       `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
          SELECT key, id, data, orphaned_at FROM ${schema}.idempotency_keys
@@ -68,13 +70,22 @@ export async function* fillErasureQueue(shards: ShardTables) {
       BULK_TIMEOUT_MS,
     );
     after = page?.last ?? null;
-    if (!page?.missing) continue;
-    const rows = toQueueRows(
-      page.missing.map(([data, markedAt]) => [JSON.parse(parseData({ data })[1])[0], markedAt]),
-    );
-    const insert = `${buildEnqueue(schema, '$2')} ON CONFLICT DO NOTHING`;
-    await database.scan(insert, [machine, rows], BULK_TIMEOUT_MS);
+    if (page?.missing) {
+      const rows = toQueueRows(
+        page.missing.map(([data, markedAt]) => [readActorId(data), markedAt]),
+      );
+      const insert = `${buildEnqueue(schema, '$2')} ON CONFLICT DO NOTHING`;
+      await database.scan(insert, [machine, rows], BULK_TIMEOUT_MS);
+    }
+    yield;
   }
+}
+
+/** Returns the actor ID in the `data` column of an idempotency key. */
+function readActorId(data: string): string {
+  const [, key] = parseData({ data });
+  const [id] = JSON.parse(key) as [id: string, clientKey: string];
+  return id;
 }
 
 /**
@@ -85,14 +96,22 @@ export async function* fillErasureQueue(shards: ShardTables) {
  * @param isFinal whether to erase unmarked actors too
  */
 export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolean) {
-  const { database, schema, machine, shard: { index, count } = { index: 0, count: 1 } } = tables;
-  const [table, queue] = [`${schema}.idempotency_keys`, getQueueName(machine)];
-  for (let slot = index; slot < SLOT_COUNT; slot += count) {
-    const prefix = slot.toString(16);
-    const end = String.fromCodePoint(Number(prefix.codePointAt(0)) + 1);
-    for (let after: string | undefined = prefix; after !== undefined; yield) {
-      const rows: { key: string; data: string; is_due: boolean }[] = await database.scan(
-        `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
+  const { index, count } = tables.shard ?? { index: 0, count: 1 };
+  for (let slot = index; slot < SLOT_COUNT; slot += count)
+    yield* eraseSlot(tables, slot, passAt, isFinal);
+}
+
+async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal: boolean) {
+  const { database, schema, machine } = tables;
+  const table = `${schema}.idempotency_keys`;
+  const queue = getQueueName(machine);
+  const prefix = slot.toString(16);
+  const end = String.fromCodePoint(Number(prefix.codePointAt(0)) + 1);
+  let after: string | undefined = prefix;
+  while (after !== undefined) {
+    // `page` has the marks from before the update, so only a final pass erases what it has just marked.
+    const rows: { key: string; data: string; is_due: boolean }[] = await database.scan(
+      `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
            SELECT ctid AS row_id, key, data, orphaned_at FROM ${table}
            WHERE machine = $1 AND key > $2 AND key < $3 ORDER BY key LIMIT ${PAGE_SIZE}
          ), marked AS (
@@ -100,12 +119,12 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
            WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE orphaned_at IS NULL))
          )
          SELECT key, data, $5 OR orphaned_at < $4 AS is_due FROM page ORDER BY key`,
-        [queue, after, end, passAt, isFinal],
-        BULK_TIMEOUT_MS,
-      );
-      after = rows[PAGE_SIZE - 1]?.key;
-      const due = rows.filter((row) => row.is_due);
-      if (due.length === 0) continue;
+      [queue, after, end, passAt, isFinal],
+      BULK_TIMEOUT_MS,
+    );
+    after = rows[PAGE_SIZE - 1]?.key;
+    const due = rows.filter((row) => row.is_due);
+    if (due.length > 0) {
       yield* deleteKeys(
         tables,
         due.map(({ data }) => JSON.parse(data) as string),
@@ -117,6 +136,7 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
         BULK_TIMEOUT_MS,
       );
     }
+    yield;
   }
 }
 
@@ -127,7 +147,8 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
  */
 async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly string[]) {
   const table = `${schema}.idempotency_keys`;
-  for (let count = PAGE_SIZE; count === PAGE_SIZE; yield) {
+  for (;;) {
+    // In ASCII, `-` follows `,` and `;` follows `:`, so each range holds exactly the keys with a prefix.
     const rows = await database.scan<{ data: string }>(
       `${IN_INDEX_ORDER} WITH missing AS MATERIALIZED (
          SELECT * FROM unnest($2::text[], $3::text[]) AS queued (id, prefix)
@@ -146,12 +167,15 @@ async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly 
       BULK_TIMEOUT_MS,
     );
     const keys = rows.map((row) => parseData(row)[1]);
-    if ((count = keys.length) === 0) return;
+    if (keys.length === 0) return;
+    // The actor may have been created again since the first statement.
     await database.scan(
       `DELETE FROM ${table} AS stored WHERE machine = $1 AND key = ANY ($2) AND ${isActorMissing(schema, 'stored.id')};
        DELETE FROM ${schema}.entries WHERE machine = $1 AND key = ANY ($3)`,
       [machine, keys.map(toRowKey), getEntryKeys(keys)],
       BULK_TIMEOUT_MS,
     );
+    yield;
+    if (keys.length < PAGE_SIZE) return;
   }
 }

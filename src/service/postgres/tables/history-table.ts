@@ -6,6 +6,9 @@ import type { Tables } from './schema.ts';
 /** A history that exceeds its size limit is trimmed to this fraction of the limit. */
 export const TRIMMED_FRACTION = 0.8;
 
+/** Depths are compared in steps of this size. */
+const DEPTH_STEP_BYTES = 1024;
+
 /** Returns the latest history entries of an actor, oldest first. */
 export async function readHistory(
   { database, schema, machine }: Tables,
@@ -28,6 +31,8 @@ export async function readHistory(
  */
 export async function trimHistory(tables: Tables, { events, bytes }: HistoryLimits) {
   const history = `${tables.schema}.history`;
+  // `ranked` marks the entries beyond an actor's limit ($2), and `live` is the size of the others. If
+  // that exceeds the size limit ($3), `evicted` holds the entries that don't fit in the trimmed size.
   // SKIP LOCKED prevents a deadlock with a write that deletes an actor's history.
   const [row] = await tables.database.scan<{ bytes: string | null }>(
     `WITH ranked AS (
@@ -39,7 +44,7 @@ export async function trimHistory(tables: Tables, { events, bytes }: HistoryLimi
      ), evicted AS (
        SELECT row_id, size FROM (
          SELECT row_id, size,
-           sum(size) OVER (ORDER BY depth / 1024, seq DESC, version DESC ROWS UNBOUNDED PRECEDING) AS total
+           sum(size) OVER (ORDER BY depth / ${DEPTH_STEP_BYTES}, seq DESC, version DESC ROWS UNBOUNDED PRECEDING) AS total
          FROM ranked WHERE NOT is_surplus AND (SELECT bytes FROM live) > $3::float8
        ) AS summed WHERE total > $3::float8 * ${TRIMMED_FRACTION}
      ), deleted AS (

@@ -28,7 +28,9 @@ export async function* scanWakeups(
   until: number,
 ) {
   type Row = { id: string; wake_at: number; original_id: string | null };
-  for (let last: Omit<Row, 'original_id'> | undefined = { wake_at: 0.5 - token, id: '' }; last;) {
+  // Starts between this owner's rows, at `-token`, and those of the previous owner.
+  let last: Omit<Row, 'original_id'> | undefined = { wake_at: 0.5 - token, id: '' };
+  while (last) {
     const rows: Row[] = await database.read(
       `${IN_INDEX_ORDER} SELECT id, wake_at, original_id FROM ${schema}.wakeups
        WHERE machine = $1 AND (wake_at, id) > ($2, $3) AND wake_at <= $4
