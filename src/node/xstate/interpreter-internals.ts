@@ -44,6 +44,8 @@ export interface Transition {
   source: AnyStateNode;
   target: readonly AnyStateNode[] | undefined;
   reenter: boolean;
+  /** Set for an `after` transition. */
+  delay?: number | string;
   guard?: Guard | undefined;
   actions: readonly Action[];
 }

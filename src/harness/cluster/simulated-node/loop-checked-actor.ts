@@ -37,6 +37,8 @@ function limitMicrosteps(system: InterpreterScope['system']): void {
   let limit = MAX_MICROSTEPS;
   let failure: Error | undefined;
   let lastActor: unknown;
+  /** A delay that elapsed without a timer, which happens if it isn't a number. */
+  let skippedDelay: unknown;
   const states = new Set<AnyStateNode>();
   /** The states, context, and event at each checkpoint since a different actor last took a microstep. */
   const checkpoints = new Set<string>();
@@ -50,15 +52,18 @@ function limitMicrosteps(system: InterpreterScope['system']): void {
     }
     if (actor !== lastActor) checkpoints.clear();
     lastActor = actor;
-    if (count % CHECKPOINT_INTERVAL === CHECKPOINT_INTERVAL - RECORDED_MICROSTEPS + 1)
+    if (count % CHECKPOINT_INTERVAL === CHECKPOINT_INTERVAL - RECORDED_MICROSTEPS + 1) {
       states.clear();
-    for (const { source, target = [] } of transitions) {
+      skippedDelay = undefined;
+    }
+    for (const { source, target = [], delay } of transitions) {
+      skippedDelay ??= delay;
       for (const state of [source, ...target]) states.add(state);
     }
     if (count % CHECKPOINT_INTERVAL !== 0) return;
     const checkpoint = serializeState([transitions.map(({ source }) => source.id), context, event]);
     const isRepeated = limit === MAX_MICROSTEPS && checkpoints.has(checkpoint);
-    if (isRepeated || count > limit) throw (failure = createLoopError(states, count));
+    if (isRepeated || count > limit) throw (failure = createLoopError(states, count, skippedDelay));
     checkpoints.add(checkpoint);
   };
 
@@ -73,7 +78,17 @@ function limitMicrosteps(system: InterpreterScope['system']): void {
   });
 }
 
-function createLoopError(states: ReadonlySet<AnyStateNode>, count: number): Error {
+function createLoopError(
+  states: ReadonlySet<AnyStateNode>,
+  count: number,
+  skippedDelay: unknown,
+): Error {
+  if (skippedDelay !== undefined) {
+    return new Error(
+      `Delay "${skippedDelay}" is not a number, so its \`after\` transition repeats without waiting. ` +
+        'In setup({ delays }), define it as milliseconds or as a function that returns them.',
+    );
+  }
   const ids = [...new Set([...states].map(({ machine, path }) => [machine.id, ...path].join('.')))];
   const omitted = ids.length - MAX_NAMED_STATES;
   const names = ids.toSorted().slice(0, MAX_NAMED_STATES).join(', ');
