@@ -1,0 +1,94 @@
+import { describe, expect, it } from '@jest/globals';
+import { type AnyStateMachine, assign, createMachine, emit, raise, setup } from 'xstate';
+import { fast } from '../../../../src/fast.ts';
+import { defineProtocol, message, reply, replyTo, request, rpc } from '../../../../src/index.ts';
+import { toNodeDefinition } from '../../../../src/node/api/define-node.ts';
+import { NodeHost } from '../../../../src/node/runtime/host/node-host.ts';
+
+const protocol = defineProtocol({ go: request({}), gossip: message({}) });
+const send = (dest: unknown, body: unknown = { type: 'gossip' }) =>
+  emit({ type: 'send', dest, body } as never);
+
+const circular: Record<string, unknown> = { type: 'gossip' };
+circular['self'] = circular;
+
+describe.each([
+  ['XState', (machine: AnyStateMachine) => machine],
+  ['the fast interpreter', fast],
+])('with %s, the host', (_, prepare) => {
+  /** Starts a node, and delivers a message twice. */
+  function run(config: object, body: object = { type: 'go', msg_id: 2 }, isService = false) {
+    const machine = setup({
+      schemas: protocol,
+      actions: { store: () => assign({}) },
+    }).createMachine({ id: 'm', ...config });
+    const seen = { sent: [] as string[], warnings: [] as string[], failures: [] as unknown[] };
+    const host = new NodeHost(toNodeDefinition(prepare(machine))!.create({}), {
+      isService,
+      clock: { setTimeout: () => {}, clearTimeout: () => {} },
+      now: () => 0,
+      soon: () => {},
+      generateSeed: () => 0,
+      send: (sent) => seen.sent.push(JSON.stringify(sent)),
+      log: (text, level) => level === 'warning' && seen.warnings.push(text),
+      onEnd: (failure) => seen.failures.push(failure),
+    });
+    const init = { type: 'init', msg_id: 1, node_id: 'n0', node_ids: ['n0', 'n1'] };
+    for (const next of [init, body, body]) host.receive({ src: 'n1', dest: 'n0', body: next });
+    return { ...seen, sent: seen.sent.slice(1) };
+  }
+  const onGo = (...actions: unknown[]) => ({ on: { go: { actions } } });
+
+  it.each([
+    ['dest is undefined', onGo(send(undefined), reply())],
+    ['dest is 1', onGo(send([1, 'n1']), reply())],
+    ['body is null', onGo(send('n1', null), reply())],
+    ['circular structure', onGo(send('n1', circular), reply())],
+    ['dest is null', { entry: [send(null), send('n1')] }],
+    ['cannot send "go"', { invoke: { src: rpc, input: { body: { type: 'go' } } } }],
+    ['reply() takes a function', onGo(reply({} as never))],
+    ['replyTo() takes a function', onGo(replyTo({} as never))],
+  ])('fails the node and sends nothing more: %s', (reason, config) => {
+    expect(run(config)).toMatchObject({ sent: [], failures: [expect.stringContaining(reason)] });
+  });
+
+  it('accepts a set of destinations, and a wrong reply() that never runs', () => {
+    const on = { gossip: { actions: send(new Set(['n1'])) }, go: { actions: reply({} as never) } };
+    const { sent, ...problems } = run({ on }, { type: 'gossip' });
+    expect([sent.length, problems]).toEqual([2, { warnings: [], failures: [] }]);
+  });
+
+  it.each([
+    ['Action "store" in machine "m" returns assign(…)', onGo('store')],
+    ['for "go" in machine "m" returns reply(…)', onGo(reply)],
+    ['returns raise(…)', onGo(() => [raise({ type: 'x' })])],
+    ['returns emit(…)', { entry: () => send('n1') }],
+    [
+      '"child" returns emit',
+      { invoke: { src: createMachine({ id: 'child', entry: () => send('n1') }) } },
+    ],
+    ['unknown type "sned"', onGo(emit({ type: 'sned' }))],
+  ])('warns once: %s', (text, config) => {
+    expect(run(config)).toMatchObject({ warnings: [expect.stringContaining(text)], failures: [] });
+  });
+
+  it('warns about a message only if no state has a transition for it', () => {
+    const states = { a: {}, b: { on: { '*': {} } } };
+    expect(run({}, { type: 'gossip' }).warnings).toHaveLength(1);
+    expect(run({ initial: 'a', states }, { type: 'gossip' }).warnings).toEqual([]);
+  });
+
+  it.each([false, true])(
+    'reports late replies and library frames if isService is true: %s',
+    (isService) => {
+      const { warnings } = run({}, { type: 'go_ok', in_reply_to: 9 }, isService);
+      const { failures } = run(
+        onGo(() => JSON.parse('')),
+        undefined,
+        isService,
+      );
+      expect(warnings.length > 0).toBe(isService);
+      expect(String(failures).includes('node_modules')).toBe(isService);
+    },
+  );
+});
