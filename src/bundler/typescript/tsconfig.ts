@@ -24,9 +24,13 @@ interface TsconfigFile {
 /** Options whose `paths` are still relative, to `baseUrl` or else to `pathsFolder`. */
 type InheritedOptions = CompilerOptions & { pathsFolder?: string };
 
+/** Rolldown's resolver reports errors only as text. */
+export const reportsMissingTsconfig = (error: string): boolean =>
+  error.includes('Tsconfig not found');
+
 /** Returns whether a Rolldown error means that a `tsconfig.json` refers to a missing file. */
 export function isMissingTsconfig({ code, message }: { code?: string; message: string }): boolean {
-  return code === 'TSCONFIG_ERROR' && message.includes('Tsconfig not found');
+  return code === 'TSCONFIG_ERROR' && reportsMissingTsconfig(message);
 }
 
 /** Returns the options of the `tsconfig.json` nearest to a source file, ignoring missing files. */

@@ -187,12 +187,13 @@ const ADVICE_BY_CODE: Record<string, string> = {
 export function explainFileError(
   path: string,
   error: unknown,
-  bytes = 0,
+  bytes: number | 'unknown' = 0,
   remedy = 'restart this node',
 ): string {
   const { code = '', message, path: failedPath = path, syscall } = error as NodeJS.ErrnoException;
   const operation = syscall === 'read' ? 'read' : 'write to';
-  const freeSpaceAdvice = `Free at least ${Math.floor(bytes / 1e6) + 1} MB, then ${remedy}`;
+  const space = bytes === 'unknown' ? 'some space' : `at least ${Math.floor(bytes / 1e6) + 1} MB`;
+  const freeSpaceAdvice = `Free ${space}, then ${remedy}`;
   const reason = ADVICE_BY_CODE[code]?.replace('ROOM', freeSpaceAdvice) ?? message;
   return `Cannot ${operation} ${failedPath}: ${reason}${code && ` (${code})`}`;
 }

@@ -6,8 +6,14 @@ const MAX_MESSAGES = 20;
 const MAX_TYPES = 100;
 const MAX_VALUES = 100;
 
+/**
+ * The label that identifies the warning. It is a stored format, because a report reads it from saved
+ * logs and from the stderr of files that were built earlier. The text after the label can change.
+ */
+const formatLabel = (type: string, kind: string) => `Message "${type}" contains a ${kind} at `;
+
 /** Matches the warning in a node's log. */
-export const COLLECTION_WARNING = /Message "[^"\n]*" contains a (?:Set|Map) at .*/;
+export const COLLECTION_WARNING = new RegExp(`${formatLabel('[^"\n]*', '(?:Set|Map)')}.*`);
 
 /** Returns a function that warns, once per message type, if a body contains a `Set` or `Map`. */
 export function createCollectionCheck(log: Log): (body: Body) => void {
@@ -20,7 +26,7 @@ export function createCollectionCheck(log: Log): (body: Body) => void {
     if (!found) return;
     const fix = found.kind === 'Set' ? '[...set]' : 'Object.fromEntries(map)';
     log(
-      `Message "${body.type}" contains a ${found.kind} at ${found.path}, which JSON encodes as {}. Send ${fix} instead.`,
+      `${formatLabel(body.type, found.kind)}${found.path}, which JSON encodes as {}. Send ${fix} instead.`,
       'warning',
     );
   };
