@@ -70,8 +70,13 @@ function encodeValue(value: unknown, stringify: Stringify): string | undefined {
 /** Matches strings that need no JSON escaping. */
 const NEEDS_NO_ESCAPING = /^[\w .:-]*$/;
 
+/** Longer strings go directly to `JSON.stringify`. */
+const MAX_TESTED_LENGTH = 32;
+
 function quoteString(text: string): string {
-  return text.length <= 32 && NEEDS_NO_ESCAPING.test(text) ? `"${text}"` : JSON.stringify(text);
+  return text.length <= MAX_TESTED_LENGTH && NEEDS_NO_ESCAPING.test(text)
+    ? `"${text}"`
+    : JSON.stringify(text);
 }
 
 function isEncoded(value: unknown): value is Encoded {

@@ -10,6 +10,7 @@ const OVERDUE_AFTER_MS = 5000;
 const SCAN_INTERVAL_MS = 1000;
 /** How long a graceful shutdown waits for replies to pending requests. */
 const DRAIN_TIMEOUT_MS = 500;
+const DRAIN_POLL_MS = 10;
 /** When more requests are pending, the oldest is no longer tracked. */
 const MAX_PENDING_REQUESTS = 20_000;
 
@@ -41,6 +42,7 @@ export class InboundRequests {
   readonly #log: (text: string) => void;
   readonly #pending = new Map<string, PendingRequest>();
   readonly #loggedWarnings = new Set<string>();
+  /** The request that the machine is processing. A reply to that request clears it. */
   #current: AnswerableRequest | undefined;
   #nextScanAt = 0;
 
@@ -58,7 +60,7 @@ export class InboundRequests {
     const poll = () => {
       const isDrained = [...this.#pending.values()].every(({ state }) => state === undefined);
       if (isDrained || this.#now() >= deadline) callback();
-      else clock.setTimeout(poll, 10);
+      else clock.setTimeout(poll, DRAIN_POLL_MS);
     };
     poll();
   }
