@@ -41,6 +41,9 @@ export function getMicrostepTransitions(
   return event.type === '@xstate.microstep' ? (event._transitions ?? []) : [];
 }
 
+/** For generated code, which can't import `getParentActor`. */
+export const PARENT_PROPERTY = '_parent' satisfies keyof AnyActorRef;
+
 /** Returns an actor's parent, or `undefined` for a root actor. */
 export function getParentActor(actor: AnyActorRef): AnyActorRef | undefined {
   return actor._parent;

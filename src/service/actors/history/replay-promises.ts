@@ -1,3 +1,4 @@
+import { PARENT_PROPERTY } from '../../../node/xstate/internals.ts';
 import { type ActorHistoryEvent, CHILD_ID_KEY } from '../system/history-events.ts';
 import type { PersistedActorSnapshot } from '../system/system-actor.ts';
 
@@ -27,17 +28,16 @@ export function listInvocations(entries: readonly Entry[]): Invocation[] {
   const running = new Map<string, Invocation>();
   for (const { time, events, snapshot } of entries) {
     const current = new Map(listRunning(snapshot, time));
-    const ended = [...running].filter(([sessionId]) => !current.has(sessionId));
+    const ended = new Map([...running].filter(([sessionId]) => !current.has(sessionId)));
     for (const event of events) {
       const id = /^xstate\.(?:done|error)\.actor\.(.*)/s.exec(event.type)?.[1];
-      const [, invocation] =
-        ended.find(
-          ([, { result, ...other }]) =>
-            !result && other.id === id && other.parentId === event[CHILD_ID_KEY],
-        ) ?? [];
+      const parentId = event[CHILD_ID_KEY];
+      const invocation = [...ended.values()].find(
+        (other) => !other.result && other.id === id && other.parentId === parentId,
+      );
       if (invocation) invocation.result = { ms: time - invocation.startedAt, event };
     }
-    for (const [sessionId] of ended) running.delete(sessionId);
+    for (const sessionId of ended.keys()) running.delete(sessionId);
     for (const [sessionId, invocation] of current) {
       if (running.has(sessionId)) continue;
       running.set(sessionId, invocation);
@@ -75,7 +75,7 @@ export const REPLAY_SOURCE = `/** Settles like the next recorded run of the same
 const replay = fromPromise<any, any>(async ({ self }: any) => {
   const runs = results.filter(({ src }) => src === (typeof self.src === 'string' ? self.src : undefined));
   const sameId = runs.filter(({ id }) => id === self.id);
-  const run = sameId.find(({ parentId }) => parentId === self._parent.id) ?? sameId[0] ?? runs[0];
+  const run = sameId.find(({ parentId }) => parentId === self.${PARENT_PROPERTY}.id) ?? sameId[0] ?? runs[0];
   if (run) results.splice(results.indexOf(run), 1);
   if (run?.ms === undefined) return new Promise(() => {});
   await new Promise((resolve) => setTimeout(resolve, run.ms));
