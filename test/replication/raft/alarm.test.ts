@@ -5,7 +5,7 @@ import type { AppliedEvent } from '../../../src/replication/raft/service.ts';
 import type { RaftState } from '../../../src/replication/raft/state/raft-state.ts';
 import { defineService } from '../../../src/replication/raft/define-service.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
-import { RaftScenario } from '../../support/raft/raft-scenario.ts';
+import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
 
 interface Reminders {
   /** Pending reminders, earliest first. */
@@ -44,7 +44,6 @@ const reminders = defineService({
 });
 
 const ids = ['n0', 'n1', 'n2'];
-const advanceAll = (ms: number) => ids.flatMap((id) => [`pass ${id} ${ms}`, 'settle']);
 
 describe('a service alarm', () => {
   it('fires on time in an idle cluster', async () => {

@@ -5,7 +5,7 @@ import {
   getInitialMembers,
   initialPersistent,
 } from '../../../src/replication/raft/state/persistent.ts';
-import { RaftScenario } from '../../support/raft/raft-scenario.ts';
+import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
 import { createLinKvProgram } from '../../support/raft/raft-test.ts';
 
 /** Runs the steps and returns the lines that the nodes logged. */
@@ -16,8 +16,6 @@ function play(scenario: RaftScenario, steps: readonly string[]): string[] {
 const nodes = ['n0', 'n1', 'n2'];
 const getStatus = (scenario: RaftScenario, id: string) =>
   linKv.status?.(scenario.getSnapshot(id) as AnyMachineSnapshot);
-/** Returns steps that advance the clock of each node in turn. */
-const advanceAll = (ms: number) => nodes.flatMap((id) => [`pass ${id} ${ms}`, 'settle']);
 
 /** Restarts the new nodes with a later clock, so that their incarnations differ. */
 const restartAll = nodes.map((id) => `restart ${id} 5`);

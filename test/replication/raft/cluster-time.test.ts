@@ -3,7 +3,7 @@ import { Json, request, Type } from 'maelstate';
 import { startNode } from 'maelstate/testing';
 import { defineService } from '../../../src/replication/raft/define-service.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
-import { RaftScenario } from '../../support/raft/raft-scenario.ts';
+import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
 
 const time = { time: Type.Number() };
 
@@ -23,9 +23,6 @@ const clock = defineService({
     last: (state) => ({ state, reply: { time: state } }),
   },
 });
-
-const ids = ['n0', 'n1', 'n2'];
-const advanceAll = (ms: number) => ids.flatMap((id) => [`pass ${id} ${ms}`, 'settle']);
 
 /** Returns the times in the replies to `c1`. */
 const parseReplyTimes = (lines: string[]) =>

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from '../../support/fast-check.ts';
 import type { RaftState } from '../../../src/replication/raft/state/raft-state.ts';
 import { RaftInvariants } from '../../support/raft/raft-invariants.ts';
-import { RaftScenario } from '../../support/raft/raft-scenario.ts';
+import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
 import type { NodeProgram } from '../../../src/node/api/define-node.ts';
 import { bugs } from './injected-bugs.ts';
 import { createLinKvProgram } from '../../support/raft/raft-test.ts';
@@ -40,8 +40,6 @@ const loss = fc
     ...after,
   ]);
 
-/** Returns steps that advance the clock of each node in turn. */
-const advanceAll = (ms: number) => nodes.flatMap((id) => [`pass ${id} ${ms}`, 'settle']);
 const bootstrap = 'settle, pass n0 50, settle';
 const election = 'pass n2 300, pass n1 300, pass n2 300, deliver n2 n1';
 const lossAndElection = 'lose n0 5, restart n0, settle, pass n2 300';

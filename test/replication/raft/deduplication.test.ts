@@ -15,7 +15,7 @@ import { defaultTunables } from '../../../src/replication/raft/tunables.ts';
 import type { NodeProgram } from '../../../src/node/api/define-node.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
 import fc from '../../support/fast-check.ts';
-import { RaftScenario } from '../../support/raft/raft-scenario.ts';
+import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
 
 /** Appends every written value, so a write that is applied twice appears twice. */
 const notes = defineService({
@@ -39,7 +39,6 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom('drop', 'settle', 'settle') },
 );
 const walk = fc.array(step, { maxLength: 80, size: 'max' });
-const advanceAll = (ms: number) => ids.flatMap((id) => [`pass ${id} ${ms}`, 'settle']);
 const recovery = [...advanceAll(2100), ...advanceAll(2100), ...advanceAll(300), ...advanceAll(300)];
 
 /**

@@ -13,7 +13,7 @@ import {
 import { defaultTunables } from '../../../src/replication/raft/tunables.ts';
 import type { NodeProgram } from '../../../src/node/api/define-node.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
-import { RaftScenario } from '../../support/raft/raft-scenario.ts';
+import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
 import { assumeFollowersUpgraded } from './injected-bugs.ts';
 import { override } from '../../support/override.ts';
 
@@ -80,8 +80,6 @@ const legacyProgram = withActions(version1, {
 });
 
 const ids = ['n0', 'n1', 'n2'];
-/** Returns steps that advance the clock of each node in turn. */
-const advanceAll = (ms: number) => ids.flatMap((id) => [`pass ${id} ${ms}`, 'settle']);
 /** Enough time to elect a leader and for all nodes to learn the result. */
 const elect = [...advanceAll(2100), ...advanceAll(2100), ...advanceAll(300), ...advanceAll(300)];
 

@@ -5,7 +5,7 @@ import { createRaftMachine } from '../../../../src/replication/raft/machine.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 import type { NodeProgram } from '../../../../src/node/api/define-node.ts';
 import { parseNodeArguments } from '../../../../src/node/runtime/options/command-line.ts';
-import { RaftScenario } from '../../../support/raft/raft-scenario.ts';
+import { advanceAll, RaftScenario } from '../../../support/raft/raft-scenario.ts';
 
 /** Registers the machine versions in order, and returns the registry. */
 function registerVersions(
@@ -74,8 +74,6 @@ describe('a cluster at store version 3', () => {
     }
     const scenario = new RaftScenario((id) => programs[id] as NodeProgram);
     const play = (...steps: string[]) => steps.flatMap((step) => scenario.step(step));
-    const advanceAll = (ms: number) =>
-      ['n0', 'n1', 'n2'].flatMap((id) => [`pass ${id} ${ms}`, 'settle']);
     const request = (body: object) =>
       play(
         `tell n1 ${JSON.stringify(body)}`,
