@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Served, serve as serveType, ServeOptions } from 'maelstate/service';
+import { waitUntil } from '../support/wait-until.ts';
 import { createOrder, createReceiver, renamed } from './order-machines.ts';
 
 /** Sends an HTTP request to a service and returns the JSON response. */
@@ -23,22 +23,11 @@ export const callerOf =
     return json;
   };
 
-/** Polls `read` until its result satisfies `isInFinalState`, and returns that result. */
-export async function poll<T>(read: () => Promise<T>, isDone: (value: T) => boolean): Promise<T> {
-  for (let attempt = 0; ; attempt++) {
-    const value = await read();
-    if (isDone(value)) return value;
-    if (attempt === 1500) throw new Error(`Timed out. Last value: ${JSON.stringify(value)}`);
-    await delay(20);
-  }
-}
-
 /** Makes a service compact its log into a snapshot, and waits until the new log is on disk. */
 export async function compactLog(service: Served, dataDir: string): Promise<void> {
   await callerOf(service)('POST', '/erase');
-  await poll(
-    () => readFile(join(dataDir, 'n0/log'), 'latin1'),
-    (log) => log.includes('"snapshot":'),
+  await waitUntil(async () =>
+    (await readFile(join(dataDir, 'n0/log'), 'latin1')).includes('"snapshot":'),
   );
 }
 
@@ -75,7 +64,10 @@ export async function runOrderScenario(
   const send = (id: string, type: string, fields?: object, key?: string) =>
     call('POST', `/order/${id}`, { type, ...fields }, key);
   const waitFor = (id: string, isDone: (actor: any) => boolean) =>
-    poll(() => call('GET', `/order/${id}`), isDone);
+    waitUntil(async () => {
+      const body = await call('GET', `/order/${id}`);
+      return isDone(body) && body;
+    });
   const flushHistory = async () => {
     const { actors } = await call('GET', '/order?with=context');
     for (const { id } of actors) await call('GET', `/order/${id}/history`);

@@ -3,9 +3,10 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { serve, type Served, type ServeOptions } from 'maelstate/service';
+import { waitUntil } from '../support/wait-until.ts';
 import { createCommandLine } from '../support/processes/command-line.ts';
 import { createReceiver, HOUR_MS } from './order-machines.ts';
-import { type Call, callerOf, poll, serveOrders, serveWarehouse } from './order-scenario.ts';
+import { type Call, callerOf, serveOrders, serveWarehouse } from './order-scenario.ts';
 
 /** A few seconds after the fixtures were written. */
 const WRITTEN_AT = Date.parse('2026-12-26T02:58:31Z');
@@ -47,7 +48,10 @@ async function connect(starting: Promise<Served>): Promise<Call> {
 const openWarehouse = () => connect(serveWarehouse(serve, { dataDir: join(data, 'warehouse') }));
 
 const waitFor = (call: Call, path: string, isDone: (body: any) => boolean) =>
-  poll(() => call('GET', path), isDone);
+  waitUntil(async () => {
+    const body = await call('GET', path);
+    return isDone(body) && body;
+  });
 
 const KEY_DOES_NOT_EXIST = 20;
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { connect } from 'maelstate/client';
-import { eventually } from '../support/postgres/account.ts';
+import { eventually } from '../support/wait-until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const dataDir = mkdtempSync(join(tmpdir(), 'shop-'));

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { createSinks, until } from '../../support/pages/inspection-sink.ts';
+import { waitUntil } from '../../support/wait-until.ts';
+import { createSinks } from '../../support/pages/inspection-sink.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
 import { createLab, echoBin } from '../../support/processes/lab-process.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
@@ -36,7 +37,7 @@ describe('maelstate test --inspect', () => {
     const hasAllNodes = () =>
       new Set(viewer.records.flatMap((record) => ('node' in record ? [record.node] : []))).size ===
       3;
-    await until(hasAllNodes, 'every node has sent a record');
+    await waitUntil(hasAllNodes, 'every node has sent a record');
     viewer.kill();
     const { status, stdout, stderr } = await started.end;
     expect(stdout).toContain('Everything looks good!');

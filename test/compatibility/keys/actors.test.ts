@@ -2,9 +2,10 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { serve, type Served } from 'maelstate/service';
+import { waitUntil } from '../../support/wait-until.ts';
 import { listen } from '../../../src/transport/http/listen.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { callerOf, compactLog, poll, runOrderScenario, serveWarehouse } from '../order-scenario.ts';
+import { callerOf, compactLog, runOrderScenario, serveWarehouse } from '../order-scenario.ts';
 import { KeyRecorder } from './key-recorder.ts';
 
 const { folder } = createCommandLine();
@@ -29,8 +30,8 @@ function recordLog(dataDir: string): void {
 /** Records the history files, in which each line has tab-separated columns. */
 async function recordHistory(dataDir: string): Promise<void> {
   const directory = join(dataDir, 'n0/history');
-  const list = async () => readdirSync(directory);
-  for (const file of await poll(list, (files) => files.includes('written-until'))) {
+  await waitUntil(() => readdirSync(directory).includes('written-until'));
+  for (const file of readdirSync(directory)) {
     if (!/^\d+$/.test(file)) continue;
     for (const line of readFileSync(join(directory, file), 'utf8').split('\n')) {
       const [, head = '', events = '', text = ''] = line.split('\t');
@@ -68,9 +69,9 @@ async function recordResponses(orders: Served, warehouse: Served): Promise<void>
   const get = (path: string, headers = {}) =>
     orders.fetch(new Request(`http://localhost${path}`, { headers }));
 
-  await poll(
-    () => callerOf(orders)('GET', '/order/pending1'),
-    ({ undelivered }) => undelivered[0].problem !== undefined,
+  await waitUntil(
+    async () =>
+      (await callerOf(orders)('GET', '/order/pending1')).undelivered[0].problem !== undefined,
   );
   const { actors } = await request('list', 'GET', '/order?with=context');
   for (const { id } of actors) {

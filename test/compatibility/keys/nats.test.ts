@@ -2,9 +2,10 @@ import { expect, it } from '@jest/globals';
 import { join } from 'node:path';
 import { connect } from '@nats-io/transport-node';
 import { serve } from 'maelstate/service';
+import { waitUntil } from '../../support/wait-until.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { callerOf, poll, serveOrders } from '../order-scenario.ts';
+import { callerOf, serveOrders } from '../order-scenario.ts';
 import { KeyRecorder } from './key-recorder.ts';
 
 const { run, folder } = createCommandLine();
@@ -41,10 +42,7 @@ describeOnNats('an actor cluster on NATS', () => {
       for (const [index, service] of services.entries()) {
         const call = callerOf(service);
         const path = `/order/order${index}`;
-        await poll(
-          () => call('PUT', path, { total: 1 }),
-          ({ status }) => status === 'active',
-        );
+        await waitUntil(async () => (await call('PUT', path, { total: 1 })).status === 'active');
         await call('POST', path, { type: 'review' });
         await call('POST', '/undelivered');
         await call('DELETE', path);

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, it } from '@jest/globals';
 import { createWebSocketReceiver, type StatelyInspectionEvent } from '@statelyai/inspect';
-import { createSinks, until } from '../../support/pages/inspection-sink.ts';
+import { waitUntil } from '../../support/wait-until.ts';
+import { createSinks } from '../../support/pages/inspection-sink.ts';
 import { NodeProcess } from '../../support/processes/node-process.ts';
 
 const startSink = createSinks();
@@ -44,12 +45,12 @@ describe('bin/broadcast --inspect', () => {
     const node = launch([], { BROADCAST_INSPECT: sink.url });
     await node.init();
     await node.ask({ type: 'broadcast', message: 5 });
-    await until(
+    await waitUntil(
       () => JSON.stringify(sink.records).includes('"known":1'),
       'the node has stored a value',
     );
     expect(await closeAndWait(node)).toBeLessThan(1000);
-    await until(
+    await waitUntil(
       () => JSON.stringify(sink.records.at(-1)).includes('"stopped"'),
       'the node has stopped',
     );
@@ -88,7 +89,7 @@ describe('bin/broadcast --inspect', () => {
     const sink = await startSink();
     const node = launch([`--inspect=${sink.url}`]);
     await node.init();
-    await until(() => sink.records.length > 0, 'a record has arrived');
+    await waitUntil(() => sink.records.length > 0, 'a record has arrived');
     sink.kill();
     for (let message = 0; message < 50; message++) await node.ask({ type: 'broadcast', message });
     expect((await node.ask({ type: 'read' })).messages).toHaveLength(50);
@@ -100,12 +101,12 @@ describe('bin/broadcast --inspect', () => {
     const relay = await startSink(); // Stately's receiver and the node are both WebSocket clients
     const received: StatelyInspectionEvent[] = [];
     createWebSocketReceiver({ server: relay.url }).subscribe((event) => received.push(event));
-    await until(() => relay.connections.length === 1, 'the receiver has connected');
+    await waitUntil(() => relay.connections.length === 1, 'the receiver has connected');
 
     const node = launch([`--inspect=${relay.url}`]);
     await node.init();
     await node.ask({ type: 'broadcast', message: 5 });
-    await until(
+    await waitUntil(
       () => JSON.stringify(received).includes('"message":5'),
       'the broadcast event has arrived',
     );

@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, it } from '@jest/globals';
+import { waitUntil } from '../../support/wait-until.ts';
 import type { InspectionRecord } from '../../../src/node/inspector/inspection-event.ts';
 import { InspectionSender } from '../../../src/node/inspector/inspection-sender.ts';
-import { createSinks, until } from '../../support/pages/inspection-sink.ts';
+import { createSinks } from '../../support/pages/inspection-sink.ts';
 
 const base = {
   _version: '1',
@@ -42,7 +43,7 @@ describe('InspectionSender', () => {
     const sender = startSender(sink.url);
     sender.send(actor);
     for (let index = 0; index < 100; index++) sender.send(snapshot(index));
-    await until(() => sink.records.length === 101, '101 records have arrived');
+    await waitUntil(() => sink.records.length === 101, '101 records have arrived');
     const numbers = Array.from({ length: 100 }, (_, index) => String(index));
     expect(getIds(sink.records)).toEqual(['a', ...numbers]);
   });
@@ -53,7 +54,7 @@ describe('InspectionSender', () => {
     sender.send(actor);
     sender.send(snapshot(1));
     sender.stop();
-    await until(() => sink.connections[0]?.readyState === 3, 'the connection is closed');
+    await waitUntil(() => sink.connections[0]?.readyState === 3, 'the connection is closed');
     expect(sink.records).toHaveLength(2);
   });
 
@@ -61,12 +62,12 @@ describe('InspectionSender', () => {
     const sink = await startSink();
     const connectedSender = startSender(sink.url);
     connectedSender.send(actor);
-    await until(() => sink.records.length === 1, 'a record has arrived');
+    await waitUntil(() => sink.records.length === 1, 'a record has arrived');
     const closed = await startSink();
     const { url } = closed;
     closed.kill();
     const disconnectedSender = startSender(url);
-    await until(() => disconnectedSender.isUnreachable, 'the connection has failed');
+    await waitUntil(() => disconnectedSender.isUnreachable, 'the connection has failed');
     expect(connectedSender.isUnreachable).toBe(false);
   });
 
@@ -76,16 +77,16 @@ describe('InspectionSender', () => {
     const sender = startSender(first.url);
     sender.send(actor);
     sender.send(snapshot(1));
-    await until(() => first.records.length === 2, 'two records have arrived');
+    await waitUntil(() => first.records.length === 2, 'two records have arrived');
     first.kill();
-    await until(() => first.connections[0]?.readyState === 3, 'the connection is closed');
+    await waitUntil(() => first.connections[0]?.readyState === 3, 'the connection is closed');
     const second = await startSink(port);
-    await until(() => second.connections.length > 0, 'the sender has reconnected');
+    await waitUntil(() => second.connections.length > 0, 'the sender has reconnected');
     sender.send(snapshot(2));
-    await until(() => second.records.length >= 2, 'the current state has arrived');
+    await waitUntil(() => second.records.length >= 2, 'the current state has arrived');
     expect(second.records[0]).toMatchObject({ type: '@xstate.actor' });
     expect(second.records[1]).toMatchObject({ snapshot: { value: expect.stringMatching(/^s/) } });
-    await until(
+    await waitUntil(
       () => JSON.stringify(second.records.at(-1)).includes('"s2"'),
       'the latest snapshot has arrived',
     );
@@ -99,9 +100,9 @@ describe('InspectionSender', () => {
     sender.send(actor);
     for (let index = 0; index < 10_000; index++) sender.send(snapshot(index));
     const late = await startSink(port);
-    await until(() => late.records.length > 0, 'a record has arrived');
+    await waitUntil(() => late.records.length > 0, 'a record has arrived');
     sender.send(snapshot(10_000));
-    await until(
+    await waitUntil(
       () => JSON.stringify(late.records.at(-1)).includes('s10000'),
       'the last snapshot has arrived',
     );
@@ -113,7 +114,7 @@ describe('InspectionSender', () => {
     const sink = await startSink();
     const sender = startSender(sink.url);
     sender.send(actor);
-    await until(() => sink.records.length === 1, 'the first record has arrived');
+    await waitUntil(() => sink.records.length === 1, 'the first record has arrived');
     sink.connections[0]?.pause();
     const before = process.memoryUsage().arrayBuffers + process.memoryUsage().heapUsed;
     const large = { ...(snapshot(0) as object), filler: 'x'.repeat(10_000) } as never;

@@ -3,6 +3,7 @@ import { rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
+import { eventually } from '../../support/wait-until.ts';
 import type { BackupPages } from '../../../src/service/backup-pages.ts';
 import {
   checkBackup,
@@ -11,7 +12,7 @@ import {
   writePagedBackup,
 } from '../../../src/service/backup.ts';
 import { findFreePort } from '../../support/free-port.ts';
-import { account, eventually } from '../../support/postgres/account.ts';
+import { account } from '../../support/postgres/account.ts';
 import { addOldKeys, copyActors } from '../../support/postgres/copy-actors.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { PostgresServer } from '../../support/postgres/postgres-server.ts';

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { createMachine } from 'xstate';
-import { account, eventually } from '../../support/postgres/account.ts';
+import { eventually } from '../../support/wait-until.ts';
+import { account } from '../../support/postgres/account.ts';
 import { call } from '../../support/postgres/call.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';

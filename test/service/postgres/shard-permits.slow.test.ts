@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { createMachine, fromPromise } from 'xstate';
-import { eventually } from '../../support/postgres/account.ts';
+import { eventually } from '../../support/wait-until.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
 import { expectShares, listIdsOfShard } from '../../support/postgres/shards.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { assign, createMachine, emit } from 'xstate';
-import { eventually } from '../../support/postgres/account.ts';
+import { eventually } from '../../support/wait-until.ts';
 import { call } from '../../support/postgres/call.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';

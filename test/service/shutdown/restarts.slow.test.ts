@@ -5,13 +5,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { serve, type ServeOptions } from 'maelstate/service';
 import { createMachine, fromPromise } from 'xstate';
+import { eventually } from '../../support/wait-until.ts';
 import {
   createProcessId,
   thisProcess,
 } from '../../../src/service/actors/host/crash-loops/this-process.ts';
 import { notes, sender } from '../../support/actors/note-machines.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
-import { eventually } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
 

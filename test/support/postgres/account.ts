@@ -33,14 +33,3 @@ export const account = setup({
     settled: {},
   },
 });
-
-/** Resolves once `check` stops throwing. */
-export async function eventually(check: () => Promise<unknown>): Promise<void> {
-  for (const deadline = performance.now() + 30_000; ; await delay(25)) {
-    try {
-      return void (await check());
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-    }
-  }
-}

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { type Deployment, waitUntil } from './deployment.ts';
+import { waitUntil } from '../../wait-until.ts';
+import type { Deployment } from './deployment.ts';
 import type { Workload } from './workload.ts';
 
 /** The `concurrency` of `call` in `account.ts`. */
@@ -23,8 +24,8 @@ export class CallMonitor {
   async expectProgress(timeoutMs?: number): Promise<void> {
     const since = Date.now();
     await waitUntil(
-      'calls use the whole limit',
       () => this.#listLoads(since).includes(LIMIT),
+      'calls use the whole limit',
       timeoutMs,
     );
   }
@@ -33,8 +34,8 @@ export class CallMonitor {
   async expectFullRound(): Promise<void> {
     const since = Date.now();
     await waitUntil(
-      'a round of calls starts',
       () => this.#listLoads(since).length >= CALLERS.length,
+      'a round of calls starts',
     );
   }
 

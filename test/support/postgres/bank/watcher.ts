@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Deployment, waitUntil } from './deployment.ts';
+import { waitUntil } from '../../wait-until.ts';
+import type { Deployment } from './deployment.ts';
 import type { Picker } from './workload.ts';
 
 /** Follows the numbered events that an account emits, and reconnects to another process as `EventSource` would. */
@@ -24,7 +25,7 @@ export class Watcher {
   /** Waits for an event with a higher number, and checks the events since the last check. */
   async expectEventsAfter(number: number, mayHaveGaps: boolean): Promise<void> {
     const numbers = this.#numbers;
-    await waitUntil(`the watcher of ${this.#id} catches up`, () => Number(numbers.at(-1)) > number);
+    await waitUntil(() => Number(numbers.at(-1)) > number, `the watcher of ${this.#id} catches up`);
     const recent = numbers.slice(Math.max(0, this.#checkedCount - 1));
     this.#checkedCount = numbers.length;
     const jumps = recent.slice(1).flatMap((next, index) => {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { draw, seeded } from 'maelstate';
-import { type Deployment, type HttpResult, type ServiceProcess, waitUntil } from './deployment.ts';
+import { waitUntil } from '../../wait-until.ts';
+import type { Deployment, HttpResult, ServiceProcess } from './deployment.ts';
 import { Watcher } from './watcher.ts';
 
 const ACCOUNTS = ['ann', 'bob', 'cy', 'di'];
@@ -89,21 +90,24 @@ export class Workload {
     this.#isLoading = false;
     let isIdle = false;
     void Promise.all(this.#clients).then(() => (isIdle = true));
-    await waitUntil('the last requests are acknowledged', () => isIdle);
+    await waitUntil(() => isIdle, 'the last requests are acknowledged');
   }
 
   /** Sends an event until it is acknowledged. */
   async send(id: string, event: object, key: string = randomUUID()): Promise<void> {
-    await waitUntil(`${id} accepts ${JSON.stringify(event)}`, async () => {
-      return (await this.#request('POST', id, event, key)).status === 200;
-    });
+    await waitUntil(
+      async () => {
+        return (await this.#request('POST', id, event, key)).status === 200;
+      },
+      `${id} accepts ${JSON.stringify(event)}`,
+    );
   }
 
   async get(id: string) {
-    const { body } = await waitUntil(`${id} can be read`, async () => {
+    const { body } = await waitUntil(async () => {
       const response = await this.#request('GET', id);
       return response.status === 200 && response;
-    });
+    }, `${id} can be read`);
     return body;
   }
 
@@ -113,28 +117,28 @@ export class Workload {
     // The first acknowledgment may have been in flight already.
     const hasAdvanced = (id: string) =>
       Number(this.#transfers.get(id)) > Number(before.get(id)) + 1;
-    await waitUntil('every client completes a transfer', () => ACCOUNTS.every(hasAdvanced));
+    await waitUntil(() => ACCOUNTS.every(hasAdvanced), 'every client completes a transfer');
     assert.deepEqual(this.#wrongResponses, []);
     const { transferCount } = this;
     const startedAt = new Date().toJSON();
     const { ticks } = await this.#readTotals();
-    await waitUntil('the transfers arrive and a timer fires', async () => {
+    await waitUntil(async () => {
       const totals = await this.#readTotals();
       if (totals.deposits < transferCount || totals.ticks <= ticks) return false;
       // Later transfers could make up for a transfer that is stuck in the outbox.
       const target = this.#pick(this.#deployment.processes);
       const { body } = await this.#deployment.request(target, 'POST', '/undelivered', {});
       return body?.events?.every(({ sentAt }: { sentAt: string }) => sentAt >= startedAt);
-    });
+    }, 'the transfers arrive and a timer fires');
   }
 
   /** Stops the clients, and checks that every account holds exactly the money in the ledger. */
   async expectBalances(): Promise<void> {
     await this.pause();
     assert.deepEqual(this.#wrongResponses, []);
-    await waitUntil('all transfers arrive', async () => {
+    await waitUntil(async () => {
       return (await this.#readTotals()).deposits >= this.transferCount;
-    });
+    }, 'all transfers arrive');
     const { version } = (this.#deployment.processes[0] as ServiceProcess).build;
     const getDollars = async (id: string) =>
       (await this.get(id)).context.balance / 2 ** (version - 1);
@@ -157,7 +161,7 @@ export class Workload {
       const rows = await this.#deployment.primary.query(query, [`["${map}",`]);
       return rows.map(({ value }) => value);
     };
-    await waitUntil('the outbox is empty', async () => (await readEntries('sent')).length === 0);
+    await waitUntil(async () => (await readEntries('sent')).length === 0, 'the outbox is empty');
     const streams = await readEntries('arrived');
     assert.notEqual(streams.length, 0);
     // Only the commits that were in progress when an owner stopped can leave gaps.
