@@ -5,7 +5,7 @@ import type { ClientNodeNames } from '../checkers/checker.ts';
 import { formatWordList } from '../utils/format.ts';
 import type { ScenarioTarget } from '../stepper/stepper.ts';
 import { type ScenarioEnding, completeScenario, getHint } from './ending.ts';
-import { appendHint } from './findings.ts';
+import { appendHint, summarizeFinding } from './findings.ts';
 
 /** A failure that will occur even if no further faults are injected. */
 export interface FailurePrediction {
@@ -44,7 +44,7 @@ function describePrediction({ findings, asked, isIntermittent }: ScenarioEnding)
     if ((type === 'lost' || type === 'hidden') && !isIntermittent)
       return describeMissingValues(finding, asked);
     if (type === 'stopped')
-      return `${formatWordList(evidence.map(({ value }) => String(value)))} will stop`;
+      return `${formatWordList(evidence.map(({ value }) => String(value)))} will stop. ${summarizeFinding(finding)}`;
     return type === 'deadlock'
       ? `the run will end in a ${name}`
       : `the run will fail: ${sentence.replace(/\.$/, '')}`;
