@@ -99,11 +99,6 @@ const variants: Mistake[] = [
     shows: ['cannot send "sync"', 'BigInt'],
   },
   {
-    name: 'a misspelled message handler',
-    edits: [['counter.ts', 'sync: {', 'synk: {']],
-    shows: ['Message "sync" is ignored'],
-  },
-  {
     name: 'a misspelled emitted event',
     edits: [['ticker.ts', "'send'", "'sned'"]],
     shows: ['unknown type "sned"'],

@@ -1,6 +1,4 @@
-import type { AnyStateMachine } from 'xstate';
 import type { Log } from '../../api/log.ts';
-import { machineDefinesEvent } from '../../statechart/events.ts';
 import { quote } from '../../wire/quote.ts';
 import type { ReturnedAction } from '../../xstate/returned-actions.ts';
 
@@ -9,24 +7,11 @@ const MAX_WARNINGS = 100;
 
 /** Warns once about each thing that a running machine does and that has no effect. */
 export class MistakeChecks {
-  readonly #machine: AnyStateMachine;
   readonly #log: Log;
   readonly #warnings = new Set<string>();
-  readonly #receivedTypes = new Set<string>();
 
-  constructor(machine: AnyStateMachine, log: Log) {
-    this.#machine = machine;
+  constructor(log: Log) {
     this.#log = log;
-  }
-
-  /** Checks a one-way message that the protocol accepts. Unlike a request, it gets no error reply. */
-  checkReceived(type: string): void {
-    if (this.#receivedTypes.has(type)) return;
-    this.#receivedTypes.add(type);
-    if (machineDefinesEvent(this.#machine, type)) return;
-    this.#warn(
-      `Message ${quote(type)} is ignored, because machine "${this.#machine.id}" has no transition for it in any state. Add it to \`on\`.`,
-    );
   }
 
   reportUnknownEmit(type: string): void {

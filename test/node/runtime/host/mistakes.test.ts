@@ -72,12 +72,6 @@ describe.each([
     expect(run(config)).toMatchObject({ warnings: [expect.stringContaining(text)], failures: [] });
   });
 
-  it('warns about a message only if no state has a transition for it', () => {
-    const states = { a: {}, b: { on: { '*': {} } } };
-    expect(run({}, { type: 'gossip' }).warnings).toHaveLength(1);
-    expect(run({ initial: 'a', states }, { type: 'gossip' }).warnings).toEqual([]);
-  });
-
   it.each([false, true])(
     'reports late replies and library frames if isService is true: %s',
     (isService) => {
