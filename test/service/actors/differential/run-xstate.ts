@@ -139,6 +139,7 @@ export async function runXState(
   let excuse: Excuse | undefined;
   const created = new Set<AnyActorRef>();
   const transitions: string[] = [];
+  let trailLength = 0;
   const root = createActor(machine, {
     input: { owner: 'xstate', path: '' },
     clock,
@@ -146,7 +147,13 @@ export async function runXState(
     inspect: (event) => {
       if (event.type === '@xstate.actor') created.add(event.actorRef as AnyActorRef);
       if (event.type === '@xstate.microstep' && event.actorRef.sessionId === event.rootId) {
-        for (const { source, eventType, target = [] } of event._transitions)
+        // XState also reports preempted transitions. Only a transition that ran extends the trail.
+        const ran = (event.snapshot as any).context.trail.sources.slice(trailLength);
+        trailLength += ran.length;
+        const taken = event._transitions.filter(
+          ({ source, target }) => !target || ran.includes(source.id),
+        );
+        for (const { source, eventType, target = [] } of taken)
           transitions.push(describeTransition(getPath(source), eventType, target.map(getPath)));
       }
       if (

@@ -1,7 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
-import { and, assign, createMachine, enqueueActions, fromPromise, sendTo } from 'xstate';
+import { and, assign, createMachine, enqueueActions, fromPromise, raise, sendTo } from 'xstate';
 import { draw, seeded } from '../../../../src/node/api/random.ts';
 import { describeHistory } from '../../../../src/service/actors/history/describe-history.ts';
 import type { HistoryRecord } from '../../../../src/service/actors/history/history-store.ts';
@@ -58,6 +58,24 @@ test('a step that throws records no transitions', async () => {
   await actors.pass(10);
   const { entries } = await actors.history('a');
   expect(entries.at(-1)).toMatchObject({ status: 'error', transitions: [] });
+});
+
+test.each([
+  ['a request', []],
+  ['the initial step', [raise({ type: 'go' })]],
+])('the history omits a transition that another region preempts in %s', async (_, entry) => {
+  const createRegion = (go: string) => ({ initial: 'a', on: { go }, states: { a: {}, b: {} } });
+  const states = { first: createRegion('#closed'), second: createRegion('.b') };
+  const open = { type: 'parallel', entry, states } as never;
+  const actors = startActors(
+    createMachine({ initial: 'open', states: { open, closed: { id: 'closed' } } }),
+  );
+  await actors.start('1');
+  await actors.send('1', { type: 'go' });
+  const { entries } = await actors.history('1');
+  expect(entries.flatMap(({ transitions }) => transitions)).toMatchObject([
+    { targets: ['closed'] },
+  ]);
 });
 
 /** Runs a random machine, and returns how often its functions were called by the reads that follow. */
