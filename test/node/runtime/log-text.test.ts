@@ -2,6 +2,10 @@ import { format, inspect } from 'node:util';
 import { expect, it } from '@jest/globals';
 import { createMachine, fromPromise, log } from 'xstate';
 import { startActors } from 'maelstate/testing';
+import {
+  formatStderrMessage,
+  parseStderrWarning,
+} from '../../../src/node/runtime/stderr-format.ts';
 import { createActionLogger } from '../../../src/node/runtime/log-text.ts';
 import fc from '../../support/fast-check.ts';
 
@@ -33,6 +37,12 @@ it('text in a logged value cannot start a log line', () => {
   for (const value of [text, { [text]: text }, Symbol(text), new Error(text), [new Error(text)]])
     expect(print(text, value).replaceAll(/\n +at /g, '')).not.toMatch(/\p{Cc}/u);
   expect(print('a\n    at forged')).not.toContain('\n');
+});
+
+it('logged text cannot pass for a warning of the host', () => {
+  const warning = formatStderrMessage('real', 'warning');
+  expect(parseStderrWarning(warning)).toBe('real');
+  expect(parseStderrWarning(formatStderrMessage(print(warning)))).toBeUndefined();
 });
 
 class Account {
