@@ -125,3 +125,16 @@ test.each([
     value: { 'v2.0': 'draft' },
   });
 });
+
+test('onDone does not run again after its completed state moves into a new region', async () => {
+  const payment = { ...finished, onDone: { actions: note('paid') } };
+  const migrated = await migrate(
+    { initial: 'open', states: { open: payment } },
+    { initial: 'open', states: { open: { type: 'parallel', states: { payment, shipping: {} } } } },
+    { renamed: { 'open.end': 'open.payment.end' } },
+  );
+  expect(migrated).toMatchObject({
+    value: { open: { payment: 'end' } },
+    context: { trace: ['paid'] },
+  });
+});
