@@ -58,6 +58,10 @@ it.each<[string, unknown]>([
   ['a class instance', [new Account()]],
   ['a class instance in an error', httpError],
   ['a URL in an error', Object.assign(new Error('a'), { url: new URL('http://visible/?secret') })],
+  [
+    'a request in an error',
+    new Error('visible', { cause: new Request('http://localhost/?secret') }),
+  ],
   ['ordinary data that resembles a header', { cookies: 'visible' }],
 ])('a durable actor that logs %s shows everything but secrets', async (_, value) => {
   const actors = startActors({
