@@ -38,7 +38,7 @@ export interface StepperNode {
 interface StepperEnvironment {
   soon(callback: () => void): void;
   send(message: Message): void;
-  log(node: EndpointId, text: string, level?: Level): void;
+  log(node: EndpointId, text: string, level?: Level, values?: readonly unknown[]): void;
   /** Called when the node stops without being killed. */
   stopped(node: EndpointId, finding: Finding): void;
 }

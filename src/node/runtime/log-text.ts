@@ -1,5 +1,8 @@
-import type { Log } from '../api/log.ts';
+import type { Level } from '../api/log.ts';
 import { escapeControlCharacters } from '../wire/escape-control-characters.ts';
+
+/** Like `Log`. In a browser, the `log` action passes its `values` instead of a text, for the console to format. */
+export type NodeLogger = (text: string, level?: Level, values?: readonly unknown[]) => void;
 
 /** The player runs this module in a browser, which has no `node:util`. */
 const util: { formatWithOptions(options: object, ...values: unknown[]): string } | undefined =
@@ -28,17 +31,16 @@ export function escapeLogMessage(text: string): string {
 
 /**
  * Creates the logger for XState's `log` action. It formats values as `console.log` does, but as one
- * log entry, and it never throws. In a browser, it writes to the console instead of to `log`.
+ * log entry, and it never throws.
  *
  * @param mask replaces each value before it is formatted
  */
-export function createActionLogger(log: Log, mask = (value: unknown) => value) {
+export function createActionLogger(log: NodeLogger, mask = (value: unknown) => value) {
   return (...values: unknown[]): void => {
     let text = UNPRINTABLE;
     try {
       const shown = values.map((value) => escapeString(mask(value)));
-      // oxlint-disable-next-line no-console -- the console is the log of a page
-      if (!util) return console.log(...shown);
+      if (!util) return log('', 'info', shown);
       text = escapeLogMessage(
         util.formatWithOptions(ONE_LINE, ...shown).replaceAll(WRAPPED_LINE, ' '),
       );
