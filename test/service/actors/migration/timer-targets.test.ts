@@ -113,12 +113,17 @@ test('after any deployments and rollbacks, an actor waits only if its kind of ti
   }
 }, 300_000);
 
-test('a deployment that leaves the timers alone registers no marker', () => {
+test('a deployment that leaves the expiry alone registers no marker', () => {
   const serialize = (...args: Parameters<typeof trial>) => serializeMachineVersion(trial(...args));
   const all = {
     1: { ...serialize({ 3000: reminder }), after: 0 },
     2: { ...serialize({ 30_000: expiry }), after: 1 },
   };
-  for (const version of [serialize({ 30_000: expiry }), serialize({ 30_000: expiry }, 'added')])
+  for (const version of [
+    serialize({ 30_000: expiry }),
+    serialize({ 30_000: expiry }, 'added'),
+    serialize({ 30_000: expiry, 500: 'paying' }),
+    { ...serialize({ 30_000: expiry }), renamed: '{"old":"paying"}' },
+  ])
     expect(listVersionsToRegister({ current: 2, all }, version)).toEqual([version]);
 });
