@@ -1,9 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser, Page } from 'playwright-core';
 import { emit } from 'xstate';
+import { waitUntil } from '../../support/wait-until.ts';
 import gossip from '../../../machines/simple-gossip/simple-gossip.ts';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
 import { runGeneratedTest } from '../../support/pages/run-generated-test.ts';
@@ -365,6 +366,25 @@ describeInChromium('the player in Chromium', () => {
     const verdict = await other.locator('.lost').textContent();
     expect(verdict).toMatch(/^You did it\. .*no node will ever return value/);
     await other.close();
+  });
+
+  it('prints the log() values of the displayed step, but not those of previews', async () => {
+    const [bin, file] = [join(lab.folder, 'logging.ts'), join(lab.folder, 'logging.html')];
+    writeFileSync(
+      bin,
+      `import { defineProtocol } from 'maelstate';
+      import { log, setup } from 'xstate';
+      export default setup({ schemas: defineProtocol({}) }).createMachine({
+        entry: log(() => ({ color: 'red' }), 'started'),
+        after: { 100: { actions: log('fired') } },
+      });`,
+    );
+    await lab.run(['play', '-w', 'echo', '--bin', bin, '-o', file]);
+    const other = await open(`${pathToFileURL(file).href}#1|start+1`);
+    await waitUntil(() => pageErrors.length > 0);
+    await other.waitForTimeout(1000); // Wait for the failure prediction.
+    await other.close();
+    expect(pageErrors.splice(0)).toEqual(['n0: started {color: red}']);
   });
 
   it('replays a failure that explore found', async () => {
