@@ -1,6 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { checkLinearizability } from '../../../../src/harness/checkers/linearizability/check-linearizability.ts';
-import { describeState } from '../../../../src/harness/checkers/linearizability/model-values.ts';
+import {
+  getContentKey,
+  describeState,
+} from '../../../../src/harness/checkers/linearizability/model-values.ts';
 import { type Model, REFUSED } from '../../../../src/harness/checkers/linearizability/model.ts';
 import fc from '../../../support/fast-check.ts';
 
@@ -52,6 +55,15 @@ describe('a model whose state is not JSON', () => {
         expect(valid).toBe(new Set(outputs).size === outputs.length);
       }),
     );
+  });
+
+  it('compares objects by their public properties even if they have a private field', () => {
+    class Counter {
+      #step = 1;
+      value = this.#step;
+    }
+    expect(getContentKey([new Counter()])).toBe(getContentKey([new Counter()]));
+    expect(getContentKey(new Set([new Counter()]))).toBe(getContentKey(new Set([new Counter()])));
   });
 
   it('shows the contents of collections in messages', () => {
