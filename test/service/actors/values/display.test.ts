@@ -67,3 +67,17 @@ describe('toDisplayJson', () => {
     expect((toDisplayJson(repeated) as string[]).at(-1)).toBe('(too much to be shown)');
   });
 });
+
+test('a cyclic value with dates is read at most twice', () => {
+  let reads = 0;
+  const thread: Record<string, unknown> = {
+    at: new Date(0),
+    get text() {
+      reads++;
+      return 'hello';
+    },
+  };
+  thread['reply'] = { parent: thread };
+  expect(toDisplayJson(thread)).toMatchObject({ text: 'hello', reply: { parent: '(circular)' } });
+  expect(reads).toBeLessThanOrEqual(2);
+});
