@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from '@jest/globals';
+import { eventually } from '../../support/wait-until.ts';
 import { createLab, faultyBin, labBin } from '../../support/processes/lab-process.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
 import { some } from '../../support/runs.ts';
@@ -73,14 +73,13 @@ describe('maelstate test on faulty nodes', () => {
  */
 const createMarker = (number: number) => `--staleness=${process.pid}.${number}`;
 
-/** Waits up to 30 seconds for exactly `count` nodes with the marker to be running. */
+/** Waits for exactly `count` nodes with the marker to be running. */
 async function waitForMarkedNodes(marker: string, count: number): Promise<void> {
   const countMarked = () =>
     execFileSync('ps', ['-A', '-o', 'args'], { encoding: 'utf8' })
       .split('\n')
       .filter((line) => line.includes(`bin/broadcast ${marker}`)).length;
-  for (let attempt = 0; attempt < 300 && countMarked() !== count; attempt++) await sleep(100);
-  expect(countMarked()).toBe(count);
+  await eventually(async () => expect(countMarked()).toBe(count));
 }
 
 describe('maelstate test when interrupted', () => {

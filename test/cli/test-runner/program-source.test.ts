@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
+import { eventually } from '../../support/wait-until.ts';
 import { getStaleBuildWarning } from '../../../src/cli/test-runner/program-source.ts';
 import { createLab } from '../../support/processes/lab-process.ts';
 
@@ -55,10 +55,7 @@ it('maelstate test --watch runs the build command when the source changes', asyn
   const { child, end } = lab.start([...test, build], 'built');
   let text = '';
   child.stdout?.on('data', (chunk) => (text += chunk));
-  const waitForOutput = async (pattern: RegExp) => {
-    for (let attempt = 0; attempt < 300 && !pattern.test(text); attempt++) await sleep(100);
-    expect(text).toMatch(pattern);
-  };
+  const waitForOutput = (pattern: RegExp) => eventually(async () => expect(text).toMatch(pattern));
   await waitForOutput(/^VALID /);
   writeFileSync(source, 'nothing');
   await waitForOutput(/^VALID .*\n.*Build command failed: .*cp mine\.ts mine\.mjs/);

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
+import { eventually } from '../../support/wait-until.ts';
 import { createLab } from '../../support/processes/lab-process.ts';
 
 const lab = createLab();
@@ -21,10 +21,7 @@ it('maelstate test --watch reruns the test on each file change until Ctrl-C', as
   const { child, end } = lab.start(command, 'changing');
   let text = '';
   child.stdout?.on('data', (chunk) => (text += chunk));
-  const waitForOutput = async (pattern: RegExp) => {
-    for (let attempt = 0; attempt < 300 && !pattern.test(text); attempt++) await sleep(100);
-    expect(text).toMatch(pattern);
-  };
+  const waitForOutput = (pattern: RegExp) => eventually(async () => expect(text).toMatch(pattern));
   await waitForOutput(/^VALID /);
   writeFileSync(file, 'export const nothing = 0;\n');
   await waitForOutput(/^VALID .*\n.*The default export of .*mine\.ts is not a node/);

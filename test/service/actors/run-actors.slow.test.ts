@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
+import { eventually } from '../../support/wait-until.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
 
 const order = join(import.meta.dirname, '../../support/actors/order.ts');
@@ -62,13 +63,8 @@ test('a plain XState machine runs as a service and resumes its promises and time
   await nodes.at(-1)?.end('SIGKILL');
 
   request = await start();
-  const waitForState = async (path: string, value: string) => {
-    for (let attemptsLeft = 200; attemptsLeft > 0; attemptsLeft--) {
-      if ((await request(path)).body.value === value) return;
-      await delay(50);
-    }
-    throw new Error(`${path} is ${JSON.stringify(await request(path))}`);
-  };
+  const waitForState = (path: string, value: string) =>
+    eventually(async () => expect((await request(path)).body).toMatchObject({ value }));
   await waitForState('order/42', 'paid');
   await waitForState('order/forgotten', 'abandoned');
   const charges = readLedger().filter((line) => line.startsWith('charge'));

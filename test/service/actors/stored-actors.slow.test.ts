@@ -1,8 +1,8 @@
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
+import { eventually } from '../../support/wait-until.ts';
 import { encodeBatch } from '../../../src/node/storage/format.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
 
@@ -58,13 +58,8 @@ test.each([1, 2, 3, 4] as const)(
       };
       return (await fetch(`${address}/order/${path}`, event || {})).json() as Promise<object>;
     };
-    const waitForState = async (path: string, value: string) => {
-      for (let attemptsLeft = 100; attemptsLeft > 0; attemptsLeft--) {
-        if (((await request(path)) as { value: unknown }).value === value) return;
-        await delay(50);
-      }
-      throw new Error(`${path} is ${JSON.stringify(await request(path))}; ${node.stderr}`);
-    };
+    const waitForState = (path: string, value: string) =>
+      eventually(async () => expect(await request(path)).toMatchObject({ value }));
 
     const things = {
       date: '1970-01-01T00:00:00.000Z',
