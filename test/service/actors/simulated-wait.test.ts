@@ -96,3 +96,21 @@ test('pass(0) delivers the events between actors and their replies', async () =>
   await a.pass(0);
   expect((await b.get('1')).context.hits).toBe(20);
 });
+
+test.each(['get', 'start', 'pass'] as const)(
+  'a pending waitFor does not skip ahead between calls to %s',
+  async (method) => {
+    const open = { on: { pay: 'paid' }, after: { 5000: 'expired' } };
+    const orders = startActors(
+      createMachine({ id: 'order', initial: 'open', states: { open, paid: {}, expired: {} } }),
+    );
+    await orders.start('1');
+    const paid = orders.waitFor('1', 'paid');
+    for (let i = 1; i <= 20; i++) {
+      if (method === 'pass') await orders.pass(100);
+      else await orders[method](method === 'get' ? '1' : `other-${i}`);
+    }
+    expect(await orders.send('1', { type: 'pay' })).toMatchObject({ value: 'paid' });
+    expect(await paid).toMatchObject({ value: 'paid' });
+  },
+);
