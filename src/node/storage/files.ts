@@ -192,8 +192,9 @@ export function explainFileError(
 ): string {
   const { code = '', message, path: failedPath = path, syscall } = error as NodeJS.ErrnoException;
   const operation = syscall === 'read' ? 'read' : 'write to';
-  const space = bytes === 'unknown' ? 'some space' : `at least ${Math.floor(bytes / 1e6) + 1} MB`;
-  const freeSpaceAdvice = `Free ${space}, then ${remedy}`;
+  const request =
+    bytes === 'unknown' ? 'Free some space' : `Free at least ${Math.floor(bytes / 1e6) + 1} MB`;
+  const freeSpaceAdvice = `${request}, then ${remedy}`;
   const reason = ADVICE_BY_CODE[code]?.replace('ROOM', freeSpaceAdvice) ?? message;
   return `Cannot ${operation} ${failedPath}: ${reason}${code && ` (${code})`}`;
 }
