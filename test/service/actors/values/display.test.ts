@@ -68,7 +68,7 @@ describe('toDisplayJson', () => {
   });
 });
 
-test('a cyclic value with dates is read at most twice', () => {
+it('reads a cyclic value with dates at most twice', () => {
   let reads = 0;
   const thread: Record<string, unknown> = {
     at: new Date(0),
