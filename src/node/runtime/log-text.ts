@@ -1,7 +1,7 @@
 import type { Level } from '../api/log.ts';
 import { escapeControlCharacters } from '../wire/escape-control-characters.ts';
 
-/** Like `Log`. In a browser, the `log` action passes its `values` instead of a text, for the console to format. */
+/** Like `Log`. In a browser, the `log` action passes its `values` instead of a string, for the console to format. */
 export type NodeLogger = (text: string, level?: Level, values?: readonly unknown[]) => void;
 
 /** The player runs this module in a browser, which has no `node:util`. */

@@ -74,7 +74,7 @@ function findOwnDirectories(): string[] {
   return root === undefined ? [] : [`${root}src/`, `${root}dist/`];
 }
 
-/** If a library wrapped the user's error, the frames are those of the cause. */
+/** If a library wrapped the user's error, the frames come from the cause. */
 function listUserFrames(error: unknown, depth = 0): string[] {
   const { stack, message, cause } = Object(error) as Partial<Error>;
   if (typeof stack !== 'string' || depth > MAX_CAUSES) return [];

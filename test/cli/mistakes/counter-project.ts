@@ -90,7 +90,7 @@ console.log(JSON.stringify(outputs));
   'package.json': '{"type":"module"}',
 };
 
-/** Replaces a text that occurs once in a file. */
+/** Replaces a string that occurs once in a file. */
 export type Edit = [file: keyof typeof sources, correct: string, mistaken: string];
 
 /** Writes the project, with maelstate linked into it, and applies the edits. */

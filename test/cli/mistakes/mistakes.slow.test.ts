@@ -7,7 +7,7 @@ import { type Edit, writeCounterProject } from './counter-project.ts';
 interface Mistake {
   name: string;
   edits: Edit[];
-  /** Texts that every tool must show. */
+  /** Strings that every tool must show. */
   shows: string[];
   /** Whether the node still works, so that every tool must pass it, even with `--strict`. */
   passes?: boolean;
