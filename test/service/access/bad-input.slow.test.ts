@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { type Served, serve, type ServeOptions } from 'maelstate/service';
-import { assign, createMachine, sendTo, StateNode } from 'xstate';
+import { assign, createActor, createMachine, sendTo, StateNode } from 'xstate';
 import { ActorHistoryStore } from '../../../src/service/actors/history/history-store.ts';
 import { createOriginalMasker } from '../../../src/service/actors/history/mask-originals.ts';
 import { maskText } from '../../../src/service/actors/history/mask-text.ts';
@@ -190,8 +190,10 @@ test("event types that a wildcard matches do not enter the caches of the applica
   const next = jest.spyOn(StateNode.prototype as any, 'next');
   await service.send('a', { type: 'note.1' });
   expect((await service.history('a')).entries[0].transitions).toHaveLength(1);
-  expect(next.mock.contexts.length).toBeGreaterThan(0);
   expect(next.mock.contexts.includes(order.root)).toBe(false);
+  // The control: XState's own interpreter does call the method that fills the cache.
+  createActor(order).start().send({ type: 'note.2' });
+  expect(next.mock.contexts.includes(order.root)).toBe(true);
   await expect(service.send('a', { type: 'note.'.padEnd(1001, 'x') })).rejects.toMatchObject({
     reason: 'malformed-request',
   });
