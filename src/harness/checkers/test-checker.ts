@@ -1,4 +1,4 @@
-import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { formatAsJson } from './printable-result.ts';
 import { type Finding, Suspicion, mergeValidity } from './finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import { HistoryOperationTracker } from '../history/operation-tracker.ts';
@@ -152,7 +152,7 @@ function downgradeToUnknown(finding: Finding): Finding {
 
 /** Formats each statistic as a summary line that contains its JSON value. */
 function formatFigures(figures: Record<string, unknown>): CheckerSummaryLine[] {
-  return Object.entries(figures).map(([name, figure]) => [name, stringifyExact(figure)]);
+  return Object.entries(figures).map(([name, figure]) => [name, formatAsJson(figure)]);
 }
 
 /** Returns the causes to report, each with a verdict at least as severe as that of the findings. */

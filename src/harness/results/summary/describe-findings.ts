@@ -185,7 +185,7 @@ function formatProblemWithEvidence(
     const fact = formatEvidence(item);
     const { nodes = new Set<string>(), times = 0 } = occurrences.get(fact) ?? {};
     for (const process of [item.process ?? []].flat()) nodes.add(getProcessName(process));
-    for (const node of [item.node ?? []].flat()) nodes.add(node);
+    for (const node of [item.node ?? []].flat()) nodes.add(String(node));
     occurrences.set(fact, { nodes, times: times + 1 });
   }
   // Group the evidence that occurred on the same set of nodes.
