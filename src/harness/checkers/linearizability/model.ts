@@ -42,7 +42,7 @@ export interface Model<State = unknown, Input = unknown, Output = unknown> {
   partition?(input: Input): string | number;
   /**
    * Returns a key that uniquely identifies a state. By default, the order of a `Map` or `Set`
-   * matters. Define it if a state keeps data in private fields, or to speed up the search by
+   * matters. Define it if a state keeps data in a closure, or to speed up the search by
    * ignoring irrelevant differences.
    */
   stateKey?(state: State): string | number;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from '@jest/globals';
 import { checkLinearizability } from '../../../../src/harness/checkers/linearizability/check-linearizability.ts';
 import {
@@ -14,6 +15,26 @@ class PrivateSet {
   }
   keys() {
     return this.#items.keys();
+  }
+}
+
+class SizedSet extends PrivateSet {
+  size = [...this.keys()].length;
+}
+
+class Box {
+  #value: unknown;
+  readonly #self = this;
+  readonly label = 'box';
+  constructor(value: unknown) {
+    this.#value = value;
+  }
+  set(value: unknown) {
+    this.#value = value;
+    return this.#self;
+  }
+  get() {
+    return this.#value;
   }
 }
 
@@ -48,6 +69,7 @@ describe('a model whose state is not JSON', () => {
     ['a Set', (items) => new Set(items)],
     ['a Map', (items) => new Map(items.map((item) => [item, BigInt(item)]))],
     ['a private field', (items) => new PrivateSet(items)],
+    ['public and private fields', (items) => new SizedSet(items)],
   ])('accepts exactly the valid histories of a queue in %s', (_, collect) => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 3 }), { maxLength: 3 }), (outputs) => {
@@ -57,13 +79,32 @@ describe('a model whose state is not JSON', () => {
     );
   });
 
-  it('compares objects by their public properties even if they have a private field', () => {
-    class Counter {
-      #step = 1;
-      value = this.#step;
-    }
-    expect(getContentKey([new Counter()])).toBe(getContentKey([new Counter()]));
-    expect(getContentKey(new Set([new Counter()]))).toBe(getContentKey(new Set([new Counter()])));
+  it('gives two objects the same key exactly if their private fields are equal', () => {
+    const leaf = fc.constantFrom(0, 1, '1', 1n, NaN, null, true, '\ud800');
+    const value = fc.oneof(
+      leaf,
+      fc.array(leaf, { maxLength: 2 }),
+      fc.record({ leaf }, { noNullPrototype: true }),
+    );
+    fc.assert(
+      fc.property(fc.oneof(fc.tuple(value, value), fc.clone(value, 2)), ([a, b]) => {
+        const isSameKey = getContentKey(new Box(a)) === getContentKey(new Box(b));
+        expect(isSameKey).toBe(isDeepStrictEqual(a, b));
+      }),
+    );
+  });
+
+  it('throws instead of reporting a violation if step mutates a private field', () => {
+    const model: Model<Box, number, number> = {
+      name: 'register',
+      initial: new Box(0),
+      describe: String,
+      step: (state, input, output) => {
+        if (input > 0) return state.set(input);
+        return state.get() === output ? state : REFUSED;
+      },
+    };
+    expect(() => checkLinearizability(model, createHistory([4]))).toThrow('mutated its state');
   });
 
   it('shows the contents of collections in messages', () => {
