@@ -107,6 +107,14 @@ describe('a model whose state is not JSON', () => {
     expect(() => checkLinearizability(model, createHistory([4]))).toThrow('mutated its state');
   });
 
+  it('suggests a stateKey at a limit, unless the model has one', () => {
+    const model = createQueue((items) => new Set(items));
+    const check = (fields: object) =>
+      checkLinearizability({ ...model, ...fields }, createHistory([1]), { timeLimitMs: 0 }).parts;
+    expect(check({})).toMatchObject([{ reason: expect.stringContaining('stateKey') }]);
+    expect(check({ stateKey: String })).toMatchObject([{ reason: expect.stringMatching(/0 s$/) }]);
+  });
+
   it('shows the contents of collections in messages', () => {
     expect(describeState({} as Model, new Map([['a', new Set([1])]]))).toBe('[["a",[1]]]');
   });
