@@ -9,23 +9,23 @@ export interface ForcedTransition {
 
 const FORCED_EVENT_TYPE = 'maelstate.enter';
 
-/** The parent of all stand-ins. It is outside every machine, so entering its children exits nothing. */
-const STAND_IN_PARENT = { states: {}, tags: [] } as unknown as AnyStateNode;
+/** The parent of all temporary states. It is outside every machine, so entering its children exits nothing. */
+const TEMPORARY_PARENT = { states: {}, tags: [] } as unknown as AnyStateNode;
 
 /**
- * Returns a transition into a stand-in: a state that belongs to no machine, and lasts for one step.
+ * Returns a transition into a temporary state, which belongs to no machine and lasts for one step.
  *
  * XState can't enter one region of an active state, or an ancestor of active states. It can enter a
- * stand-in with the same actions and invocations, and it sorts stand-ins among the real states by
- * `order`. A stand-in whose type is `final` completes the machine.
+ * temporary state with the same actions and invocations, which it sorts among the real states by
+ * `order`. A temporary state whose type is `final` completes the machine.
  */
-export function enterStandIn(
+export function enterTemporaryState(
   fields: Pick<AnyStateNode, 'order'> &
     Partial<Record<'entry' | 'invoke' | 'initial' | 'type' | 'id' | 'output', unknown>>,
 ): ForcedTransition {
-  const empty = { ...STAND_IN_PARENT, entry: [], exit: [], invoke: [], initial: { actions: [] } };
-  const standIn = { ...empty, ...fields, parent: STAND_IN_PARENT } as unknown as AnyStateNode;
-  return { source: STAND_IN_PARENT, target: [standIn] };
+  const empty = { ...TEMPORARY_PARENT, entry: [], exit: [], invoke: [], initial: { actions: [] } };
+  const state = { ...empty, ...fields, parent: TEMPORARY_PARENT } as unknown as AnyStateNode;
+  return { source: TEMPORARY_PARENT, target: [state] };
 }
 
 /**
@@ -61,5 +61,5 @@ export function forceTransitions(
   deliverEvent(actor, { type: FORCED_EVENT_TYPE });
   const snapshot: AnyMachineSnapshot = internals._snapshot;
   snapshot.machine = machine;
-  snapshot._nodes = snapshot._nodes.filter(({ parent }) => parent !== STAND_IN_PARENT);
+  snapshot._nodes = snapshot._nodes.filter(({ parent }) => parent !== TEMPORARY_PARENT);
 }

@@ -2,7 +2,7 @@ import { type AnyStateNode, raise } from 'xstate';
 import { toEscapedName } from '../../../node/statechart/paths.ts';
 import { listStates } from '../../../node/statechart/walk.ts';
 import {
-  enterStandIn,
+  enterTemporaryState,
   type ForcedTransition,
   forceTransitions,
 } from '../../../node/xstate/force-transitions.ts';
@@ -37,7 +37,7 @@ export function enterStates(actor: SystemActor, { enteredStates, done }: Pending
     const hasNewChildren = children.length > 0 && !children.flatMap(listStates).some(isEntered);
     active.push(node);
     transitions.push(
-      enterStandIn({
+      enterTemporaryState({
         order,
         ...(!isEntered(node) && { entry, invoke }),
         ...(hasNewChildren && { initial }),
@@ -54,13 +54,14 @@ export function enterStates(actor: SystemActor, { enteredStates, done }: Pending
 
 /** Returns a transition that completes a state after all of its descendants have been entered. */
 function complete(node: AnyStateNode, activeChildren: readonly AnyStateNode[]): ForcedTransition {
+  // Between the state's last descendant and the next state in document order.
   const order = node.order + listStates(node).length - 0.5;
   const final = node.type === 'compound' ? activeChildren[0] : undefined;
   const { id = node.id, output } = final ?? {};
-  if (!node.parent) return enterStandIn({ order, type: 'final', id, output });
+  if (!node.parent) return enterTemporaryState({ order, type: 'final', id, output });
   const raiseDone = raise((args) => ({
     type: `xstate.done.state.${node.id}`,
     output: typeof output === 'function' ? (output as (args: object) => unknown)(args) : output,
   }));
-  return enterStandIn({ order, entry: [raiseDone] });
+  return enterTemporaryState({ order, entry: [raiseDone] });
 }

@@ -105,7 +105,10 @@ export function restoreError(error: Error, record: unknown): Error {
   const id = { lineage, sourceLength };
   storedClasses.set(error, id);
   if (isPrivateNodeError(id, fields['stack']))
-    Object.setPrototypeOf(error, getKnownErrorPrototype(id) ?? createStandIn(id, fields['code']));
+    Object.setPrototypeOf(
+      error,
+      getKnownErrorPrototype(id) ?? createSubstitutePrototype(id, fields['code']),
+    );
   else if (lineage.split('<', MAX_LINEAGE_CLASSES + 1).length <= MAX_LINEAGE_CLASSES)
     Object.setPrototypeOf(error, findErrorPrototype(id));
   delete error.stack;
@@ -126,7 +129,7 @@ export function restoreError(error: Error, record: unknown): Error {
  * Creates a prototype that replaces a private class of Node.js. It has the symbols with which the `undici` package
  * implements `instanceof` for the errors of the built-in `fetch`.
  */
-function createStandIn({ lineage }: ErrorClassId, code: unknown): object {
+function createSubstitutePrototype({ lineage }: ErrorClassId, code: unknown): object {
   if (lineage === 'AbortError<Error') return Error.prototype;
   const prototype = Object.create(Error.prototype);
   const brands = lineage.includes('Undici') ? ['UND_ERR', code] : ['UND_ERR_HTTP_PARSER'];

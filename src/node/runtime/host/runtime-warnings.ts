@@ -5,8 +5,8 @@ import type { ReturnedAction } from '../../xstate/returned-actions.ts';
 /** Maximum number of warnings, because a machine can compute the types of its events. */
 const MAX_WARNINGS = 100;
 
-/** Warns once about each thing that a running machine does and that has no effect. */
-export class MistakeChecks {
+/** Warns once about each emitted event or returned action that has no effect. */
+export class RuntimeWarnings {
   readonly #log: Log;
   readonly #warnings = new Set<string>();
 
