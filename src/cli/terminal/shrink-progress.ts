@@ -4,7 +4,7 @@ const FIRST_LINE_AFTER_MS = 500;
 const LINE_EVERY_MS = 5000;
 
 /**
- * Prints the progress of shrinking to stderr, at a limited rate. It has no timer of its own, because
+ * Prints the progress of shrinking to stderr, at a limited rate. It can't use a timer, because
  * replaying a scenario blocks the event loop.
  */
 export class ShrinkProgress {

@@ -41,7 +41,7 @@ export function listTransitions({ transitions, always }: AnyStateNode): AnyTrans
 
 /**
  * Returns every action, guard, delay, and actor that a machine's states use, including the arguments
- * of built-in actions and guards. It can't see inside a function, such as that of `enqueueActions`.
+ * of built-in actions and guards. It can't see inside a function, such as an `enqueueActions` callback.
  */
 export function listParts(machine: AnyStateMachine): MachinePart[] {
   return listStates(machine.root).flatMap((state) => {

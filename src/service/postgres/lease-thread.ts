@@ -13,7 +13,7 @@ const TICK_MS = 100;
 /** The main thread counts as blocked after this long without a tick. */
 const BLOCKED_AFTER_MS = 1.5 * TICK_MS;
 
-/** Twice as many as the main thread makes, because a stall can begin just before a renewal is due. */
+/** Twice as many as the main thread makes, because a stall can start just before a renewal is due. */
 const STALLED_RENEWALS_PER_LEASE = 6;
 
 /** The thread closes its connection after this many renewal intervals without a renewal. */

@@ -18,7 +18,7 @@ const run = (command: string) =>
   });
 
 it.each(['diagram order.ts', 'verify -w echo --bin order.ts'])(
-  'with XState 6, %s says which version to install',
+  'with XState 6, %s reports which version to install',
   (command) => {
     expect(run(command)).toMatchObject({
       status: 254,

@@ -18,7 +18,7 @@ it('the player shows a warning from startup once, in every frame', async () => {
   expect(frames).toMatchObject([expected, expected]);
 });
 
-it('the player says why nodes crash during startup', () => {
+it('the player reports why nodes crash during startup', () => {
   const target = createTarget(() => JSON.parse(''));
   expect(drainGenerator(predictFailure(target, ['start 2']))?.text).toContain('SyntaxError');
 });

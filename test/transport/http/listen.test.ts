@@ -96,7 +96,7 @@ test('keeps an idle connection open for more than 60 seconds', async () => {
   expect(headers.get('keep-alive')).toBe('timeout=65');
 });
 
-test('shutdown closes unused connections and those that become idle later', async () => {
+test('shutdown closes connections that are unused or become idle later', async () => {
   const steps = new EventEmitter();
   const server = await listen(
     async ({ method }) => {

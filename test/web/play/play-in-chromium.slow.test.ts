@@ -368,7 +368,7 @@ describeInChromium('the player in Chromium', () => {
     await other.close();
   });
 
-  it('prints the log() values of the displayed step, but not those of previews', async () => {
+  it('prints the log() values of the displayed step, but not of previews', async () => {
     const [bin, file] = [join(lab.folder, 'logging.ts'), join(lab.folder, 'logging.html')];
     writeFileSync(
       bin,

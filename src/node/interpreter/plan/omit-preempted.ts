@@ -5,7 +5,7 @@ import { HistoryReader, removeConflictingTransitions } from './exit-and-entry.ts
 /** The fast interpreter reuses the list of each selection. */
 const takenBySelection = new WeakMap<object, readonly AnyTransitionDefinition[]>();
 
-/** A microstep reports every selected transition, including one that another parallel region preempts. */
+/** A microstep reports every selected transition, even if another parallel region preempts it. */
 export function omitPreempted(
   selected: readonly AnyTransitionDefinition[],
   historyValue: AnyMachineSnapshot['historyValue'] = {},

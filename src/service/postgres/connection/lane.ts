@@ -85,7 +85,7 @@ export class Lane {
         .then((connection) => {
           connection.on('error', this.discard);
           this.#connection = connection;
-          // The statement that asked for the connection may have timed out.
+          // The statement that requested the connection may have timed out.
           if (!this.#isReserved && !this.#queue.isBusy) this.#release();
         })
         .finally(() => (this.#connecting = undefined));

@@ -10,7 +10,7 @@ import { getShardPrefix } from './layout.ts';
  * after it has expired. A process that is shutting down keeps its row just expired.
  */
 
-/** How long an expired row is kept, as an SQL interval. */
+/** How long an expired row is retained, as an SQL interval. */
 const MEMBER_RETENTION = `interval '1 min'`;
 
 export const getMemberName = ({ machine, processId }: Tables) =>

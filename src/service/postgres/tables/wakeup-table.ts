@@ -28,7 +28,7 @@ export async function* scanWakeups(
   until: number,
 ) {
   type Row = { id: string; wake_at: number; original_id: string | null };
-  // Starts between this owner's rows, at `-token`, and those of the previous owner.
+  // Starts between this owner's rows, at `-token`, and the previous owner's rows.
   let last: Omit<Row, 'original_id'> | undefined = { wake_at: 0.5 - token, id: '' };
   while (last) {
     const rows: Row[] = await database.read(

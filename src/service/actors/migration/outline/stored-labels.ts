@@ -5,7 +5,7 @@ import { getGuardLabel } from '../../../../node/statechart/names.ts';
 /**
  * Returns the labels of a transition for outlines and digests.
  *
- * Stored format: these labels are compared as text with those of other builds. Unlike in diagrams,
+ * Stored format: these labels are compared as text across builds. Unlike in diagrams,
  * guards have no parentheses, and the dots in keys are never escaped.
  */
 export function readStoredLabels(
