@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
+import { waitUntil } from '../../support/wait-until.ts';
 import { createLab } from '../../support/processes/lab-process.ts';
 
 const { folder, run, start } = createLab();
@@ -51,7 +52,7 @@ it('exits verify on Ctrl-C while an action is in an infinite loop', async () => 
      });`,
   );
   const { child, end } = start('verify -w echo --bin spin.ts'.split(' '));
-  while (!existsSync(marker) && child.exitCode === null) await sleep(100);
+  await waitUntil(() => existsSync(marker) || child.exitCode !== null);
   await sleep(500);
   child.kill('SIGINT');
   expect(await end).toMatchObject({ signal: 'SIGINT' });

@@ -3,6 +3,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { type Served, serve, type ServeOptions } from 'maelstate/service';
 import { assign, createActor, createMachine, sendTo, StateNode } from 'xstate';
+import { waitUntil } from '../../support/wait-until.ts';
 import { ActorHistoryStore } from '../../../src/service/actors/history/history-store.ts';
 import { createOriginalMasker } from '../../../src/service/actors/history/mask-originals.ts';
 import { maskText } from '../../../src/service/actors/history/mask-text.ts';
@@ -76,7 +77,7 @@ test('an event for an address with the reserved number prefix becomes a dead let
   );
   await service.send('a', { type: 'go' });
   const getProblem = async () => (await call(post('undelivered', {}))).body.events[0]?.problem;
-  while ((await getProblem()) === undefined) await delay(20);
+  await waitUntil(async () => (await getProblem()) !== undefined);
   expect(await getProblem()).toMatch('reserved');
 });
 
@@ -327,7 +328,7 @@ async function fillStateWithKeys(options?: ServeOptions) {
   expect(await service.end(existing)).toEqual({ isGone: true });
   await call(post('erase', {}));
   // The size of the state is measured in the background.
-  while ((await call(post('start', { id: 'new' }))).status !== 200) await delay(50);
+  await waitUntil(async () => (await call(post('start', { id: 'new' }))).status === 200);
   return stored;
 }
 

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { type Authorize, serve } from 'maelstate/service';
 import { type AnyEventObject, initialTransition, transition } from 'xstate';
+import { waitUntil } from '../../support/wait-until.ts';
 import fc from '../../support/fast-check.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
@@ -113,7 +113,7 @@ async function checkConfinement(shop: Shop, authorize = allowAnn, count = runs(3
   expect((await Promise.all(polls)).filter(Boolean)).toEqual([]);
   expect([...statuses]).toEqual(expect.arrayContaining([200, 400, 403]));
   expect(checkouts).toBeGreaterThan(0);
-  while ((await shop.order.undelivered({ status: 'waiting' })).length > 0) await delay(50);
+  await waitUntil(async () => (await shop.order.undelivered({ status: 'waiting' })).length === 0);
   const charges = await shop.ledger.get('charges');
   expect(charges.context.charges).toBe(checkouts);
   const { body } = await operator({ method: 'GET', route: '/order?with=context' });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { connect } from 'maelstate/client';
+import { waitUntil } from '../../support/wait-until.ts';
 import { openEventStream } from '../../support/actors/event-source.ts';
 import { PaymentProvider } from '../../support/actors/payment-provider.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
@@ -134,7 +135,8 @@ describeOnNats('actors on a three-node cluster', () => {
       releaseCharges();
       await checkedOut;
     }
-    for (const order of orders) while ((await request(order)).value !== 'paid') await delay(50);
+    for (const order of orders)
+      await waitUntil(async () => (await request(order)).value === 'paid');
     const keys = orders.map((order) => provider.charges.get(order.slice('order/'.length))?.size);
     expect(keys).toEqual(orders.map(() => 1));
     expect(provider.duplicateCount).toBeGreaterThan(0); // a charge was interrupted and retried

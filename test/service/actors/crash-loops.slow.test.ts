@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { waitUntil } from '../../support/wait-until.ts';
 import { findFreePort } from '../../support/free-port.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
@@ -59,7 +60,7 @@ async function recover(request: Awaited<ReturnType<typeof supervise>>, type: str
   });
   writeFileSync(FIXED, '');
   await request('bad/retry', {});
-  while ((await request('bad')).value !== 'finished') await delay(100);
+  await waitUntil(async () => (await request('bad')).value === 'finished');
   return request('healthy');
 }
 

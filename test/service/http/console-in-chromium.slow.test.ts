@@ -7,6 +7,7 @@ import { actorRef } from 'maelstate/client';
 import { serve } from 'maelstate/service';
 import type { Browser, Page } from 'playwright-core';
 import { assign, createMachine, fromPromise, sendTo, setup } from 'xstate';
+import { waitUntil } from '../../support/wait-until.ts';
 import {
   findAccessibilityProblems,
   displayVariants,
@@ -53,7 +54,7 @@ const order = setup({
 
   beforeAll(async () => {
     orders = await startService();
-    while (!log.includes('is listening on')) await delay(10);
+    await waitUntil(() => log.includes('is listening on'));
     address = /http:\S+\d/.exec(log)?.[0] as string;
     for (const id of ['1', '2', '4711']) await orders.send(id, { type: 'add', item: 'tea' });
     await orders.send('4711', { type: 'print' });
@@ -174,7 +175,7 @@ const order = setup({
       dataDir,
       log: (text) => (output += text),
     });
-    while (!output.includes('is listening on')) await delay(10);
+    await waitUntil(() => output.includes('is listening on'));
     const page = await browser.newPage();
     await page.goto(/http:\S+\d/.exec(output)?.[0] as string);
     await page.getByText('export const renamed').waitFor();
@@ -204,7 +205,7 @@ const order = setup({
     const app = await serve({ parcel, depot }, { log: (text) => (output += text) });
     await app.depot.send('east', { type: 'close' });
     await app.parcel.send('1', { type: 'send' });
-    while (!output.includes('was not delivered')) await delay(10);
+    await waitUntil(() => output.includes('was not delivered'));
     const page = await browser.newPage();
     await page.route('**/*', async (route) => {
       const request = route.request();
@@ -299,7 +300,7 @@ const order = setup({
     });
     let output = '';
     const payments = await serve(payment, { port: 0, log: (text) => (output += text) });
-    while (!output.includes('is listening on')) await delay(10);
+    await waitUntil(() => output.includes('is listening on'));
     const ids = Array.from({ length: 20 }, (_, index) => String(100 + index));
     for (const id of ['100', '110']) await payments.start(id, id);
     await delay(10); // Give the other failures a later timestamp.

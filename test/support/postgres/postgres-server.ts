@@ -6,6 +6,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import pg from 'pg';
+import { waitUntil } from '../wait-until.ts';
 import { findFreePort } from '../free-port.ts';
 
 const DEBIAN_ROOT = '/usr/lib/postgresql';
@@ -107,7 +108,7 @@ export class PostgresServer {
     await replica.resume();
     await this.configure('synchronous_standby_names', '*');
     const synchronous = `SELECT FROM pg_stat_replication WHERE sync_state = 'sync'`;
-    while ((await this.query(synchronous)).length === 0) await delay(50);
+    await waitUntil(async () => (await this.query(synchronous)).length > 0);
     return replica;
   }
 
@@ -159,7 +160,7 @@ export class PostgresServer {
   async configure(name: string, value: string): Promise<void> {
     await this.query(`ALTER SYSTEM SET ${name} = '${value}'`);
     await this.query('SELECT pg_reload_conf()');
-    while ((await this.query(`SHOW ${name}`))[0]?.[name] !== value) await delay(20);
+    await waitUntil(async () => (await this.query(`SHOW ${name}`))[0]?.[name] === value);
   }
 
   async #run(program: string, args: string[]): Promise<void> {

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { type AnyStateMachine, assign, createMachine, raise, sendTo, setup } from 'xstate';
+import { waitUntil } from '../../../support/wait-until.ts';
 import { actorRef } from '../../../../src/service/actors/messaging/reference.ts';
 import type { ActorHistory } from '../../../../src/service/actors/queries/follow-actor.ts';
 
@@ -48,7 +48,7 @@ test.each([
   async (_, action, event) => {
     const { accounts, entries, copyAsTest } = await start(createAccount(action));
     await accounts.send('a', { type: 'pay' });
-    while ((await entries()).length < 2) await sleep(10);
+    await waitUntil(async () => (await entries()).length >= 2);
     const [[, second], source] = [await entries(), await copyAsTest()];
     await accounts.close();
     expect(second?.events).toEqual([event]);

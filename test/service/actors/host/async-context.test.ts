@@ -4,6 +4,7 @@ import { expect, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { serve } from 'maelstate/service';
 import { createMachine, fromPromise, sendTo, setup } from 'xstate';
+import { waitUntil } from '../../../support/wait-until.ts';
 
 const tenant = new AsyncLocalStorage<string>();
 const names = ['north', 'east', 'south', 'west'];
@@ -50,7 +51,7 @@ test.each(['queued', 'timer', 'delivery'])(
     await Promise.all(
       names.map((name) => tenant.run(name, () => client.send(name, { type } as never))),
     );
-    while (Object.keys(seen).length < names.length) await delay(5);
+    await waitUntil(() => Object.keys(seen).length >= names.length);
     await services.close();
     expect(seen).toEqual(Object.fromEntries(names.map((name) => [name, name])));
   },

@@ -1,9 +1,9 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { RpcError } from 'maelstate';
 import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
 import { createMachine } from 'xstate';
+import { waitUntil } from '../../../support/wait-until.ts';
 import { formatRejectedDeliveries } from '../../../../src/cli/commands/service/actor-status.ts';
 import { RaftBackend } from '../../../../src/service/actors/raft/raft-backend.ts';
 import type { ActorDetails } from '../../../../src/service/actors/queries/follow-actor.ts';
@@ -121,7 +121,7 @@ test('a rejected event is reported even if 1,000 older events are pending', asyn
   try {
     await senders.send('s1', { type: 'tell', to: unreachable, count: 1000 });
     await senders.send('s1', { type: 'tell', to: { machine: 'sender', id: 's2' }, as: 'unknown' });
-    while ((await senders.undelivered({ status: 'refused' })).length === 0) await delay(10);
+    await waitUntil(async () => (await senders.undelivered({ status: 'refused' })).length > 0);
     const ask = async ({ type, ...fields }: { type: string }) => {
       const request = { method: 'POST', body: JSON.stringify(fields) };
       const response = await senders.fetch(new Request(`http://127.0.0.1/${type}`, request));
