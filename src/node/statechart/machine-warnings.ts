@@ -2,6 +2,7 @@ import type { AnyStateMachine, AnyStateNode } from 'xstate';
 import { quote } from '../wire/quote.ts';
 import {
   type ImplementationKind,
+  listActions,
   listMachines,
   listParts,
   listStates,
@@ -23,7 +24,8 @@ export function getMachineWarnings(root: AnyStateMachine): readonly string[] {
   let warnings = warningsByMachine.get(root);
   if (!warnings) {
     const machines = listMachines(root);
-    warnings = [...new Set([...machines.flatMap(findMissingNames), ...machines.flatMap(findCond)])];
+    const checks = [findMissingNames, findUndefinedActions, findCond];
+    warnings = [...new Set(checks.flatMap((check) => machines.flatMap(check)))];
     warningsByMachine.set(root, warnings);
   }
   return warnings;
@@ -41,6 +43,15 @@ function findMissingNames(machine: AnyStateMachine): string[] {
     );
   }
   return [...warnings.values()];
+}
+
+function findUndefinedActions({ root }: AnyStateMachine): string[] {
+  return listStates(root)
+    .filter((state) => listActions(state).includes(undefined))
+    .map(
+      (state) =>
+        `A list of actions in ${describeLocation(state)} contains undefined, so running it throws an error. Check the spelling and the import of each action.`,
+    );
 }
 
 function findCond({ root }: AnyStateMachine): string[] {

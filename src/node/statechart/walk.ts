@@ -44,22 +44,22 @@ export function listTransitions({ transitions, always }: AnyStateNode): AnyTrans
  * of built-in actions and guards. It can't see inside a function, such as an `enqueueActions` callback.
  */
 export function listParts(machine: AnyStateMachine): MachinePart[] {
-  return listStates(machine.root).flatMap((state) => {
-    const transitions = listTransitions(state);
+  return listStates(machine.root).flatMap((state) => [
+    ...listActions(state).flatMap((action) => resolvePart('actions', action, state)),
+    ...listTransitions(state).flatMap(({ guard }) => resolvePart('guards', guard, state)),
+    ...[state.config.invoke ?? []].flat().flatMap(({ src }) => resolvePart('actors', src, state)),
+  ]);
+}
+
+/** Returns the items in all action lists of a state and its transitions. */
+export function listActions(state: AnyStateNode): unknown[] {
+  return [
+    state.entry, // Includes a delayed `raise` for each `after`.
     // `state.initial` would throw for an invalid target, which XState reports only on entry.
-    const { initial, invoke = [] } = state.config;
-    const actions = [
-      state.entry, // Includes a delayed `raise` for each `after`.
-      Object(initial).actions,
-      ...transitions.map((transition) => transition.actions),
-      state.exit,
-    ];
-    return [
-      ...actions.flat().flatMap((action) => resolvePart('actions', action, state)),
-      ...transitions.flatMap(({ guard }) => resolvePart('guards', guard, state)),
-      ...[invoke].flat().flatMap(({ src }) => resolvePart('actors', src, state)),
-    ];
-  });
+    Object(state.config.initial).actions ?? [],
+    ...listTransitions(state).map(({ actions }) => actions),
+    state.exit,
+  ].flat();
 }
 
 /** @param outer the implementations that enclose the reference, because a guard can name itself */

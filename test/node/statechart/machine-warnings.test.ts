@@ -93,3 +93,14 @@ it('a service warns once, however many actors it runs', async () => {
   for (const id of ['1', '2']) await orders.send(id, { type: 'pay' });
   expect(orders.logs.filter((line) => line.includes('"typo"'))).toHaveLength(1);
 });
+
+it('reports undefined in a list of actions wherever it is, but not an omitted list', () => {
+  for (const wrap of childSites) {
+    for (const site of actionSites.toSpliced(1, 1, (exit) => ({ exit }))) {
+      expect(getMachineWarnings(wrap(define(site([() => {}, undefined]))))).toEqual([
+        expect.stringContaining('machine "order" contains undefined'),
+      ]);
+      expect(getMachineWarnings(wrap(define(site(undefined))))).toEqual([]);
+    }
+  }
+});
