@@ -2,6 +2,8 @@ import { expect, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { startActors } from 'maelstate/testing';
 import { assign, createMachine, fromPromise, sendTo } from 'xstate';
+import fc from '../../support/fast-check.ts';
+import { runs } from '../../support/runs.ts';
 
 const DAY = 86_400_000;
 
@@ -97,20 +99,30 @@ test('pass(0) delivers the events between actors and their replies', async () =>
   expect((await b.get('1')).context.hits).toBe(20);
 });
 
-test.each(['get', 'start', 'pass'] as const)(
-  'a pending waitFor does not skip ahead between calls to %s',
-  async (method) => {
-    const open = { on: { pay: 'paid' }, after: { 5000: 'expired' } };
-    const orders = startActors(
-      createMachine({ id: 'order', initial: 'open', states: { open, paid: {}, expired: {} } }),
-    );
-    await orders.start('1');
-    const paid = orders.waitFor('1', 'paid');
-    for (let i = 1; i <= 20; i++) {
-      if (method === 'pass') await orders.pass(100);
-      else await orders[method](method === 'get' ? '1' : `other-${i}`);
-    }
-    expect(await orders.send('1', { type: 'pay' })).toMatchObject({ value: 'paid' });
-    expect(await paid).toMatchObject({ value: 'paid' });
-  },
-);
+test('during a pending waitFor, only pass moves the clock between calls', async () => {
+  const call = fc.oneof(fc.constantFrom('get', 'start', 'send'), fc.integer({ min: 0, max: 5000 }));
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(call, { minLength: 10, maxLength: 25 }),
+      fc.boolean(),
+      async (calls, expires) => {
+        const { order, readClock } = startShop({ on: { pay: 'paid' } }, DAY, expires);
+        await order.start('1');
+        const paid = order.waitFor('1', 'paid');
+        let expected = 0;
+        for (const [index, next] of calls.entries()) {
+          if (next === 'get') await order.get('1');
+          else if (next === 'start') await order.start(`other-${index}`);
+          else if (next === 'send') await order.send(`other-${index}`, { type: 'pay' });
+          else {
+            await order.pass(next);
+            expected += next;
+          }
+        }
+        await order.send('1', { type: 'pay' });
+        expect([(await paid).value, await readClock()]).toEqual(['paid', expected]);
+      },
+    ),
+    { numRuns: runs(10) },
+  );
+});
