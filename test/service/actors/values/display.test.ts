@@ -68,16 +68,33 @@ describe('toDisplayJson', () => {
   });
 });
 
-it('reads a cyclic value with dates at most twice', () => {
-  let reads = 0;
-  const thread: Record<string, unknown> = {
-    at: new Date(0),
-    get text() {
-      reads++;
-      return 'hello';
-    },
-  };
-  thread['reply'] = { parent: thread };
-  expect(toDisplayJson(thread)).toMatchObject({ text: 'hello', reply: { parent: '(circular)' } });
-  expect(reads).toBeLessThanOrEqual(2);
+it('shows a tree with dates and a link to an ancestor without repeated copying', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(), { maxLength: 12 }), fc.nat(), (parents, levels) => {
+      let reads = 0;
+      const createPost = () => ({
+        at: new Date(0),
+        get text() {
+          reads++;
+          return 'hello';
+        },
+        replies: [] as unknown[],
+      });
+      const paths = [[createPost()]];
+      for (const parent of parents) {
+        const path = paths[parent % paths.length]!;
+        const post = createPost();
+        path[0]!.replies.push(post);
+        paths.push([post, ...path]);
+      }
+      const lastPath = paths.at(-1)!;
+      const { replies } = lastPath[0]!;
+      replies[0] = '(circular)';
+      const expected = JSON.stringify(lastPath.at(-1));
+      replies[0] = lastPath[levels % lastPath.length];
+      reads = 0;
+      expect(JSON.stringify(toDisplayJson(lastPath.at(-1)))).toBe(expected);
+      expect(reads).toBeLessThanOrEqual(2 * paths.length);
+    }),
+  );
 });
