@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { simulate, verify } from 'maelstate/testing';
+import { play, simulate, verify } from 'maelstate/testing';
 import { defineWorkload, oneRequest, replyOf, Suspicion, Type } from 'maelstate/workload';
 import { runs } from '../../support/runs.ts';
 import node from '../../../machines/echo/echo.ts';
@@ -39,10 +39,8 @@ const runSearch = (parts: object) =>
 
 test.each<[string, object]>([
   ...[1n, { items: [1n] }, cycle].flatMap((value): [string, object][] => [
-    ['perform() must produce only JSON', { request: value }],
-    ['perform() must produce only JSON', { outcome: value }],
-    ['next() must produce only JSON', { value }],
-    ['setUp() must produce only JSON', { setUp: () => ({ type: 'echo', echo: value }) }],
+    ['perform() must send only JSON', { request: value }],
+    ['setUp() must send only JSON', { setUp: () => ({ type: 'echo', echo: value }) }],
   ]),
   ['replies.echo must be a schema', { replies: { echo: 'echo_ok' } }],
   ['settings.size must be a schema', { settings: { size: undefined } }],
@@ -50,6 +48,20 @@ test.each<[string, object]>([
   for (const run of [runSimulation, runSearch])
     await expect(run(parts)).rejects.toThrow(`Error in workload "mine": ${text}`);
 });
+
+test.each([{ value: 1n }, { outcome: 1n }, { value: cycle }, { outcome: cycle }])(
+  'an operation that is not JSON fails only a tool that serializes it (%#)',
+  async (parts) => {
+    const workload = createWorkload(parts);
+    const text = 'Error in workload "mine": next() and perform() must return only JSON';
+    await expect(runSearch(parts)).rejects.toThrow(text);
+    // The first simulation of a machine compares the serialized histories of trial runs.
+    await expect(simulate({ node: node.provide({}), workload, timeLimit: 2 })).rejects.toThrow(
+      text,
+    );
+    expect(await play({ node, workload, choices: 'start 1\nask n0 echo 1' })).toEqual([]);
+  },
+);
 
 test('an invalid schema of an operation fails only a tool that needs it', async () => {
   const parts = { operations: { echo: { asked: 'number' } } };
