@@ -10,7 +10,7 @@ import { IN_INDEX_ORDER } from './connection/statement.ts';
 import type { Query } from './connection/database.ts';
 import { ENGINE_VERSION } from './node-status.ts';
 import { readUnsharded } from './shards/merge-shards.ts';
-import { decodeState } from './tables/rows.ts';
+import { decodeState } from './tables/header.ts';
 import type { Tables } from './tables/schema.ts';
 
 /** How long a backup waits for its reader to take a page. The server would end the transaction after 30 seconds. */

@@ -11,7 +11,6 @@ import { BULK_TIMEOUT_MS, type Query } from './connection/database.ts';
 import { checkShardCount, listShards } from './shards/layout.ts';
 import { REQUIRE_FLUSH } from './tables/lease.ts';
 import {
-  encodeHeader,
   ERASED_KEYS,
   KEYS_PER_GENERATION,
   RESIDENT_MAPS,
@@ -22,6 +21,7 @@ import {
   toKeyRow,
 } from './tables/rows.ts';
 import type { Tables } from './tables/schema.ts';
+import { encodeHeader, parseHeader } from './tables/header.ts';
 
 /** Rows per statement, for the entries that are in memory. */
 const PAGE_SIZE = 1000;
@@ -91,12 +91,12 @@ async function readMachine(tables: Tables, query: Query, lock = '') {
       BULK_TIMEOUT_MS,
     );
   const [{ header = null } = {}] = await readRows([machine]);
-  const shardCount: number | undefined = JSON.parse(header ?? '{}').shards;
+  const shardCount = parseHeader(header).shards;
   const leaseNames = listShards(tables, shardCount).map(({ leaseName }) => leaseName);
   const leases = await readRows(leaseNames);
   const actors = await query(`SELECT FROM ${schema}.actors WHERE machine = $1 LIMIT 1`, [machine]);
   const hasDeletedActor = leases.some(
-    (row) => JSON.parse(row.header ?? '{}').members?.lastGone > 0,
+    (row) => (parseHeader(row.header).members?.lastGone ?? 0) > 0,
   );
   return {
     header,

@@ -3,7 +3,7 @@ import type { ActorStorage } from '../../actors/actor-storage.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { importKeys, IS_KEY_ENTRY } from '../tables/key-table.ts';
 import { REQUIRE_FLUSH } from '../tables/lease.ts';
-import { decodeState, encodeHeader, parseData } from '../tables/rows.ts';
+import { parseData } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
 import {
   checkShardCount,
@@ -12,6 +12,7 @@ import {
   SHARDED_VERSION,
   toShardIndexSql,
 } from './layout.ts';
+import { decodeState, encodeHeader, parseHeader } from '../tables/header.ts';
 
 /**
  * Divides an unsharded machine in one transaction, which also fences its owner. Does nothing
@@ -29,7 +30,7 @@ export async function enableShards(tables: Tables, storage: ActorStorage, count?
     );
     const { header = null, clock = 0 } = row ?? {};
     checkShardCount(machine, header, count);
-    return JSON.parse(header ?? '{}').shards === count ? undefined : { header, clock };
+    return parseHeader(header).shards === count ? undefined : { header, clock };
   };
   if (!(await readIfUndivided(database.control)) || count === undefined) return false;
   return database.transaction(async (query) => {

@@ -1,6 +1,7 @@
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { getSlot, SLOT_COUNT } from '../../actors/messaging/slot.ts';
 import type { ShardTables, Tables } from '../tables/schema.ts';
+import { parseHeader } from '../tables/header.ts';
 
 /*
  * Each shard has a row in `machines`, named `MACHINE#INDEX`, with its own lease and header. Its rows
@@ -38,7 +39,7 @@ export function listShards(tables: Tables, count: number | undefined): Tables[] 
 
 /** @throws UsageError if the machine has shards and this process is configured differently */
 export function checkShardCount(machine: string, header: string | null, count?: number): void {
-  const { shards } = JSON.parse(header ?? '{}') as { shards?: number };
+  const { shards } = parseHeader(header);
   if (shards === undefined || shards === count) return;
   throw new UsageError(
     `"${machine}" has ${shards} ${shards === 1 ? 'shard' : 'shards'} in PostgreSQL, but this process is configured with ${count ?? 'none'}. Set --shards (or shards in serve()) to ${shards}. To change the number, restore a backup into an empty schema.`,

@@ -1,11 +1,11 @@
 import type { Json } from '../../../node/wire/json-value.ts';
 import type { Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
-import { parseData, type StoreState } from '../tables/rows.ts';
+import { type Entry, parseData, type StoreState } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
 import { listShards } from './layout.ts';
+import { parseHeader } from '../tables/header.ts';
 
-type Entry = [map: string, key: string, value: Json];
 type StreamRecord = NonNullable<ReturnType<StoreState['arrived']['get']>>;
 
 /**
@@ -23,7 +23,7 @@ export async function readUnsharded(
       [names],
     );
   const [{ header = null } = {}] = await readHeaders([machine]);
-  const { shards, charts } = JSON.parse(header ?? '{}');
+  const { shards, charts } = parseHeader(header);
   const names = listShards(tables, shards).map(({ leaseName }) => leaseName);
   const rows = await query<{ data: string }>(
     `SELECT data FROM ${schema}.entries WHERE machine = ANY ($1) AND NOT ${IS_KEY_ENTRY}`,

@@ -2,7 +2,7 @@ import type { ActorStorage } from '../../actors/actor-storage.ts';
 import { listVersionsToRegister } from '../../actors/migration/versions/marker-version.ts';
 import { type Charts, registerChartVersion } from '../../actors/store/charts.ts';
 import { REQUIRE_FLUSH } from '../tables/lease.ts';
-import type { HeaderNotes } from '../tables/rows.ts';
+import type { Header } from '../tables/header.ts';
 import type { Tables } from '../tables/schema.ts';
 import { checkShardCount, listShards } from './layout.ts';
 
@@ -29,11 +29,11 @@ export async function readShardNotes(tables: Tables) {
     [[machine, ...names]],
   );
   checkShardCount(machine, own?.header ?? null, shard?.count); // A restore can change the number.
-  const header = JSON.parse(own?.header as string) as { charts?: Charts };
+  const header = JSON.parse(own?.header as string) as Header;
   return {
     seq: own?.seq as string,
     header,
-    notes: shards.map((row) => JSON.parse(row.header) as HeaderNotes),
+    notes: shards.map((row) => JSON.parse(row.header) as Header),
   };
 }
 

@@ -4,7 +4,7 @@ import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import { selectShards } from '../shards/layout.ts';
 import { getEntryKeys } from './key-table.ts';
 import { toRowKey } from '../../actors/row-key.ts';
-import { parseData, toJsonb } from './rows.ts';
+import { getKeyActorId, parseData, toJsonb } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';
 
 /*
@@ -84,8 +84,7 @@ export async function* fillErasureQueue(shards: ShardTables) {
 /** Returns the actor ID in the `data` column of an idempotency key. */
 function readActorId(data: string): string {
   const [, key] = parseData({ data });
-  const [id] = JSON.parse(key) as [id: string, clientKey: string];
-  return id;
+  return getKeyActorId(key);
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { BackupPage } from '../../backup-pages.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from './key-table.ts';
-import { getDataPrefix, KEY_MAPS, KEYS_PER_GENERATION } from './rows.ts';
+import { getDataPrefix, getKeyGenerations, KEY_MAPS, KEYS_PER_GENERATION } from './rows.ts';
 import type { Tables } from './schema.ts';
 
 /** A page ends after this many rows or bytes. */
@@ -31,7 +31,7 @@ async function listKeySources(
       ['earlierKeys', 'idempotency_keys', 'key', `NOT ${isRecent}`],
     ];
   }
-  const [current, earlier] = keysSwapped ? [KEY_MAPS[1], KEY_MAPS[0]] : KEY_MAPS;
+  const { current, earlier } = getKeyGenerations(keysSwapped);
   // This misses keys that are stored as a digest. They appear twice, which is harmless.
   const isOlder = KEY_MAPS.map(
     (map) =>
