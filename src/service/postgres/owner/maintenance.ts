@@ -14,6 +14,7 @@ import { createBatchReader } from './batch-reader.ts';
 import type { OwnerAccess } from './owner-access.ts';
 import type { SharedScans } from './shared-scans.ts';
 import { WAKEUP_POLL_MS, WakeupPoller } from './wakeup-poller.ts';
+import { getShardPosition } from '../shards/layout.ts';
 
 /** How often the owner checks for keys to erase and history to trim, and retries a failed task. */
 const CHECK_INTERVAL_MS = 250;
@@ -76,7 +77,7 @@ export class Maintenance {
         CHECK_INTERVAL_MS,
       );
     // All shards share the table of keys, so only the first shard deletes from it.
-    if ((tables.shard?.index ?? 0) === 0)
+    if (getShardPosition(tables).index === 0)
       void this.#run('delete expired keys', () => this.#expireKeys(), KEY_EXPIRY_INTERVAL_MS);
   }
 

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { withTimeout } from '../connection/timing.ts';
-import { getShardIndex } from '../shards/layout.ts';
+import { getShardIndex, getShardPosition } from '../shards/layout.ts';
 import {
   type ActorPage,
   type ActorSummary,
@@ -96,7 +96,7 @@ export class SharedScans {
     const remaining = await trimHistory(tables, storage.history);
     const headroom = Math.max(bytes - remaining, bytes * MIN_HEADROOM_FRACTION);
     // Other processes write history too, so this one gets only the share of its shards.
-    const share = Math.min(1, this.#ownerCount / (tables.shard?.count ?? 1));
+    const share = Math.min(1, this.#ownerCount / getShardPosition(tables).count);
     // The entries that were committed during the trim still count.
     this.#historyHeadroom += headroom * share - headroomBefore;
   }
@@ -112,13 +112,13 @@ export class SharedScans {
 
 async function visitActors(visitors: [ActorVisitor, ...ActorVisitor[]]): Promise<void> {
   const shards = visitors.map(({ tables }) => tables) as ShardTables;
-  const count = shards[0].shard?.count ?? 1;
+  const { count } = getShardPosition(shards[0]);
   for await (const page of scanActors(shards[0], undefined, { shards })) {
     const indexes = page.map(([id]) => (count === 1 ? 0 : getShardIndex(id, count)));
     const active = visitors.filter(({ failure }) => !failure);
     if (active.length === 0) return;
     const visits = active.map(async (visitor) => {
-      const index = visitor.tables.shard?.index ?? 0;
+      const { index } = getShardPosition(visitor.tables);
       const part = page.filter((_, position) => indexes[position] === index);
       await visitor.visit(part).catch((error: unknown) => (visitor.failure = { error }));
     });

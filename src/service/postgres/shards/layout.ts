@@ -14,6 +14,9 @@ export const SHARDED_VERSION = 5;
 
 export const getShardPrefix = (machine: string) => `${machine}#`;
 
+/** Returns a shard's index and the number of shards. An unsharded machine is its own only shard. */
+export const getShardPosition = ({ shard }: Tables) => shard ?? { index: 0, count: 1 };
+
 export const getShardIndex = (id: string, count: number) => getSlot(id) % count;
 
 /** Returns `getShardIndex` as an SQL expression of the `id` column. */
@@ -22,7 +25,7 @@ export const toShardIndexSql = (count: number) =>
 
 /** Returns an SQL condition that selects the rows of these shards by their `id` column. No index serves it. */
 export function selectShards(shards: ShardTables): string {
-  const count = shards[0].shard?.count ?? 1;
+  const { count } = getShardPosition(shards[0]);
   const indexes = new Set(shards.map(({ shard }) => shard?.index));
   return indexes.size === count ? 'true' : `${toShardIndexSql(count)} IN (${[...indexes].join()})`;
 }

@@ -2,7 +2,7 @@ import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER, type SqlValue } from '../connection/statement.ts';
-import { listShards, selectShards, toShardIndexSql } from '../shards/layout.ts';
+import { getShardPosition, listShards, selectShards, toShardIndexSql } from '../shards/layout.ts';
 import { toRowKey } from '../../actors/row-key.ts';
 import { parseData, toJsonb } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';
@@ -127,7 +127,9 @@ export interface ActorSummary {
 /** Counts the actors of several shards in one scan. Returns the counts by lease name. */
 export async function summarizeActors(shards: ShardTables): Promise<Map<string, ActorSummary>> {
   const [{ database, schema, machine, shard }] = shards;
-  const indexes = new Map(shards.map((tables) => [tables.leaseName, tables.shard?.index ?? 0]));
+  const indexes = new Map(
+    shards.map((tables) => [tables.leaseName, getShardPosition(tables).index]),
+  );
   type Row = Record<'name' | 'seq' | 'status' | 'value' | 'count' | 'bytes', string>;
   // One statement sees one snapshot, so `seq` matches the counts. An empty shard has a NULL status.
   const rows = await database.scan<Row>(

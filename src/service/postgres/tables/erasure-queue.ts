@@ -1,7 +1,7 @@
 import { getSlot, SLOT_COUNT } from '../../actors/messaging/slot.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
-import { selectShards } from '../shards/layout.ts';
+import { getShardPosition, selectShards } from '../shards/layout.ts';
 import { getEntryKeys } from './key-table.ts';
 import { toRowKey } from '../../actors/row-key.ts';
 import { getKeyActorId, parseData, toJsonb } from './rows.ts';
@@ -95,7 +95,7 @@ function readActorId(data: string): string {
  * @param isFinal whether to erase unmarked actors too
  */
 export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolean) {
-  const { index, count } = tables.shard ?? { index: 0, count: 1 };
+  const { index, count } = getShardPosition(tables);
   for (let slot = index; slot < SLOT_COUNT; slot += count)
     yield* eraseSlot(tables, slot, passAt, isFinal);
 }
