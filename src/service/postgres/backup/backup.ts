@@ -1,17 +1,17 @@
 import { TransformStream, type TransformStreamDefaultController } from 'node:stream/web';
-import { readPages } from './tables/read-pages.ts';
-import { QueueTimeoutError } from './connection/task-queue.ts';
-import type { NodeDefinition } from '../../node/api/define-node.ts';
-import { RpcError } from '../../node/api/rpc-error.ts';
-import type { ActorProgram } from '../actors/actor-storage.ts';
-import type { BackupPage, BackupPages } from '../backup-pages.ts';
-import type { Backup } from '../backup.ts';
-import { IN_INDEX_ORDER } from './connection/statement.ts';
-import type { Query } from './connection/database.ts';
-import { ENGINE_VERSION } from './node-status.ts';
-import { readUnsharded } from './shards/merge-shards.ts';
-import { decodeState } from './tables/header.ts';
-import type { Tables } from './tables/schema.ts';
+import { readPages } from './read-pages.ts';
+import { QueueTimeoutError } from '../connection/task-queue.ts';
+import type { NodeDefinition } from '../../../node/api/define-node.ts';
+import { RpcError } from '../../../node/api/rpc-error.ts';
+import type { ActorProgram } from '../../actors/actor-storage.ts';
+import type { BackupPage, BackupPages } from '../../backup-pages.ts';
+import type { Backup } from '../../backup.ts';
+import { IN_INDEX_ORDER } from '../connection/statement.ts';
+import type { Query } from '../connection/database.ts';
+import { ENGINE_VERSION } from '../node-status.ts';
+import { readUnsharded } from '../shards/merge-shards.ts';
+import { decodeState } from '../tables/header.ts';
+import type { Tables } from '../tables/schema.ts';
 
 /** How long a backup waits for its reader to take a page. The server would end the transaction after 30 seconds. */
 const READER_TIMEOUT_MS = 25_000;
@@ -100,6 +100,7 @@ async function readSnapshot(tables: Tables, query: Query, { definition, program 
   const { header, entries } = await readUnsharded(tables, query);
   const { state, notes } = decodeState(storage, header, entries);
   const versions = { engine: ENGINE_VERSION, service: storage.store.version };
+  // `backup` reads only this part of a Raft node's context. The log position is a placeholder.
   const context = { applied: { index: 1, term: 1, state, versions } };
   const snapshot = JSON.parse(JSON.stringify(definition.backup?.({ context } as never)));
   return { snapshot, keysSwapped: notes.keysSwapped };

@@ -1,0 +1,87 @@
+import type { ActorStorage } from '../../actors/actor-storage.ts';
+import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
+import { type BackupPages, PAGED_MAPS, type PagedMap, parsePage } from '../../backup-pages.ts';
+import {
+  ERASED_KEYS,
+  KEYS_PER_GENERATION,
+  RESIDENT_MAPS,
+  type StoreState,
+  toActorRow,
+  toEntryRow,
+  toKeyRow,
+} from '../tables/rows.ts';
+
+/** Rows per batch, for the entries that are in memory. */
+const PAGE_SIZE = 1000;
+
+/** The rows that one statement of a restore inserts. */
+export interface RowBatch {
+  table: 'actors' | 'entries' | 'idempotency_keys';
+  rows: unknown[];
+}
+
+type Entries = [key: string, value: unknown][];
+
+/** Yields the rows of a backup. It holds only one of the backup's pages in memory at a time. */
+export async function* listRowBatches(
+  storage: ActorStorage,
+  state: StoreState,
+  pages?: BackupPages,
+): AsyncGenerator<RowBatch> {
+  /** The newest keys also go into `entries`. This is how many more each generation can hold. */
+  const capacity = { keys: KEYS_PER_GENERATION, earlierKeys: KEYS_PER_GENERATION };
+  let keyCount = 0;
+  for await (const [map, entries] of listActorsAndKeys(state, pages)) {
+    if (map === 'actors') {
+      yield toActorBatch(storage, entries);
+      continue;
+    }
+    yield toKeyBatch(map, entries, keyCount);
+    keyCount += entries.length;
+    if (capacity[map] > 0) yield toEntryBatch(map, entries.slice(0, capacity[map]));
+    capacity[map] -= entries.length;
+  }
+  for (const map of RESIDENT_MAPS) {
+    for (const entries of paginate(state[map])) yield toEntryBatch(map, entries);
+  }
+  const erasedKeys = state.erasure?.keys ?? {};
+  if (Object.keys(erasedKeys).length > 0) {
+    const data = JSON.stringify([ERASED_KEYS, '', erasedKeys]);
+    yield { table: 'entries', rows: [[ERASED_KEYS, data]] };
+  }
+}
+
+/** Yields the maps that can be large, whether they are in the snapshot or in the backup's pages. */
+async function* listActorsAndKeys(
+  state: StoreState,
+  pages: BackupPages | undefined,
+): AsyncGenerator<[PagedMap, Entries]> {
+  for (const map of PAGED_MAPS) {
+    for (const entries of paginate(state[map])) yield [map, entries];
+  }
+  for await (const page of pages ?? []) yield [page.map, parsePage(page)];
+}
+
+function* paginate(map: { entries(): Entries }): Generator<Entries> {
+  const entries = map.entries();
+  for (let start = 0; start < entries.length; start += PAGE_SIZE)
+    yield entries.slice(start, start + PAGE_SIZE);
+}
+
+function toActorBatch(storage: ActorStorage, entries: Entries): RowBatch {
+  const rows = entries.map(([id, actor]) => toActorRow(storage, id, actor as PersistedActor));
+  return { table: 'actors', rows };
+}
+
+/** Each row ends with its position among all keys of the backup, which preserves their order. */
+function toKeyBatch(map: string, entries: Entries, firstPosition: number): RowBatch {
+  const rows = entries.map(([key, digest], index) => [
+    ...toKeyRow(map, key, digest as string),
+    firstPosition + index,
+  ]);
+  return { table: 'idempotency_keys', rows };
+}
+
+function toEntryBatch(map: string, entries: Entries): RowBatch {
+  return { table: 'entries', rows: entries.map(([key, value]) => toEntryRow(map, key, value)) };
+}
