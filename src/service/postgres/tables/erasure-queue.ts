@@ -26,12 +26,15 @@ const PAGE_SIZE = 5000;
 
 const getQueueName = (machine: string) => `${machine}#deleted`;
 
-/** Returns the rows of the queue for `buildEnqueue`. */
+/** The first character of the queue's keys for the actors in a slot. */
+const getSlotPrefix = (slot: number) => slot.toString(16);
+
+/** Returns the rows of the queue for `buildEnqueue`: `key`, `id`, `data`, and `orphaned_at`. */
 export const toQueueRows = (ids: Iterable<[id: string, markedAt?: number | null]>) =>
   toJsonb(
     Array.from(ids, ([id, markedAt]) => {
       const rowId = toRowKey(id);
-      return [getSlot(id).toString(16) + rowId, rowId, JSON.stringify(id), markedAt];
+      return [getSlotPrefix(getSlot(id)) + rowId, rowId, JSON.stringify(id), markedAt];
     }),
   );
 
@@ -41,6 +44,7 @@ export const buildEnqueue = (schema: string, rows: string) =>
    SELECT $1 || '${getQueueName('')}', item->>0, item->>1, item->>2, NULL, (item->>3)::float8
    FROM jsonb_array_elements(${rows}) AS item`;
 
+/** Returns an SQL condition on an ID column. Unlike NOT EXISTS, it can't be planned as a join. */
 const isActorMissing = (schema: string, id: string) =>
   `(SELECT true FROM ${schema}.actors WHERE machine = $1 AND id = ${id}) IS NULL`;
 
@@ -100,12 +104,13 @@ export async function* eraseKeys(tables: Tables, passAt: number, isFinal: boolea
     yield* eraseSlot(tables, slot, passAt, isFinal);
 }
 
+/** Runs the pass over one slot's rows. A row leaves the queue only after its actor's keys are gone. */
 async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal: boolean) {
   const { database, schema, machine } = tables;
   const table = `${schema}.idempotency_keys`;
   const queue = getQueueName(machine);
-  const prefix = slot.toString(16);
-  const end = String.fromCodePoint(Number(prefix.codePointAt(0)) + 1);
+  const prefix = getSlotPrefix(slot);
+  const end = String.fromCharCode(prefix.charCodeAt(0) + 1); // The first key after the slot's keys.
   let after: string | undefined = prefix;
   while (after !== undefined) {
     // `page` has the marks from before the update, so only a final pass erases what it has just marked.
@@ -124,10 +129,8 @@ async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal:
     after = rows[PAGE_SIZE - 1]?.key;
     const due = rows.filter((row) => row.is_due);
     if (due.length > 0) {
-      yield* deleteKeys(
-        tables,
-        due.map(({ data }) => JSON.parse(data) as string),
-      );
+      const ids = due.map(({ data }) => JSON.parse(data) as string);
+      yield* deleteKeys(tables, ids);
       // If an actor was deleted again in the meantime, that commit removed its mark.
       await database.scan(
         `DELETE FROM ${table} WHERE machine = $1 AND key = ANY ($2) AND orphaned_at IS NOT NULL`,
@@ -148,6 +151,7 @@ async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly 
   const table = `${schema}.idempotency_keys`;
   for (;;) {
     // In ASCII, `-` follows `,` and `;` follows `:`, so each range holds exactly the keys with a prefix.
+    // OFFSET 0 keeps the planner from merging the scan of the digests into the outer query.
     const rows = await database.scan<{ data: string }>(
       `${IN_INDEX_ORDER} WITH missing AS MATERIALIZED (
          SELECT * FROM unnest($2::text[], $3::text[]) AS queued (id, prefix)
@@ -165,7 +169,7 @@ async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly 
       [machine, ids.map(toRowKey), ids.map((id) => `[${JSON.stringify(id)}`)],
       BULK_TIMEOUT_MS,
     );
-    const keys = rows.map((row) => parseData(row)[1]);
+    const keys = rows.map(parseData).map(([, key]) => key);
     if (keys.length === 0) return;
     // The actor may have been created again since the first statement.
     await database.scan(

@@ -1,7 +1,8 @@
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { DatabaseError, NO_PRIVILEGE, READ_ONLY } from '../connection/database-error.ts';
 import type { Database, Query } from '../connection/database.ts';
-import { buildAdditions, buildWriteFunction, isWriteFunctionOutdated } from './additions.ts';
+import { buildAdditions } from './additions.ts';
+import { buildWriteFunction, isWriteFunctionOutdated } from './write-function.ts';
 
 const MIGRATION_TIMEOUT_MS = 60_000;
 
@@ -32,9 +33,18 @@ const WRITTEN_COLUMNS = {
   permits: 'machine',
 };
 
+/** Lets one process change the schema at a time. The lock ends with the transaction. */
 const LOCK_SCHEMA = `SELECT pg_advisory_xact_lock(hashtext('maelstate.schema'))`;
 
-/** One migration per schema version. Released migrations never change. */
+/**
+ * One migration per schema version. Released migrations never change. For further tables, see `additions.ts`.
+ *
+ * - `machines` has the lease and the header of each machine or shard. See `lease.ts` and `header.ts`.
+ * - `actors` has each actor in `data`. Its other columns are projections for queries.
+ * - `entries` has the other maps of the actor store. See `rows.ts`.
+ * - `history` has the recent events of each actor. See `history-table.ts`.
+ * - `messages` carries requests between processes. See `mailbox.ts`.
+ */
 const migrations = [
   (schema: string) => `
     CREATE TABLE ${schema}.machines (
@@ -91,12 +101,22 @@ export function quoteSchemaName(name: string, optionName: string): string {
 }
 
 /**
- * Creates or upgrades the schema and checks that this role can use it. The migration is a single statement, so a paused
- * process cannot hold its lock.
+ * Creates or upgrades the schema and checks that this role can use it.
  *
  * @param schema the result of `quoteSchemaName`
  */
 export async function prepareSchema({ control: query }: Database, schema: string): Promise<void> {
+  const role = await checkServer(query);
+  await query(buildMigration(schema), [], MIGRATION_TIMEOUT_MS);
+  await checkSchemaVersion(query, schema);
+  await applyAdditions(query, schema, role);
+  await repairWriteFunction(query, schema, role);
+  await query(buildPrivilegeChecks(schema));
+  await discardStaleAdditions(query, schema);
+}
+
+/** Checks that the database is writable and uses UTF-8. Returns this role's name as an SQL identifier. */
+async function checkServer(query: Query): Promise<string> {
   const [server] = await query<{ encoding: string; read_only: string; role: string }>(
     `SELECT current_setting('server_encoding') AS encoding, quote_ident(current_user) AS role,
        current_setting('transaction_read_only') AS read_only`,
@@ -109,6 +129,11 @@ export async function prepareSchema({ control: query }: Database, schema: string
       `The PostgreSQL database uses the encoding ${server?.encoding}. Use a database that was created with ENCODING 'UTF8'.`,
     );
   }
+  return server.role;
+}
+
+/** Applies the missing migrations in a single message, so a paused process cannot hold the lock. */
+function buildMigration(schema: string): string {
   const steps = migrations.map(
     (migration, index) => `
       IF (SELECT coalesce(max(version), 0) FROM ${schema}.schema_versions) = ${index} THEN
@@ -116,7 +141,7 @@ export async function prepareSchema({ control: query }: Database, schema: string
         INSERT INTO ${schema}.schema_versions VALUES (${index + 1});
       END IF;`,
   );
-  const migrate = `
+  return `
     ${LOCK_SCHEMA};
     DO $$ BEGIN
       IF to_regnamespace('${schema}') IS NULL THEN CREATE SCHEMA ${schema}; END IF;
@@ -125,12 +150,6 @@ export async function prepareSchema({ control: query }: Database, schema: string
       END IF;
       ${steps.join('')}
     END $$`;
-  await query(migrate, [], MIGRATION_TIMEOUT_MS);
-  await checkSchemaVersion(query, schema);
-  await applyAdditions(query, schema, server.role);
-  await repairWriteFunction(query, schema, server.role);
-  await query(buildPrivilegeChecks(schema));
-  await discardStaleAdditions(query, schema);
 }
 
 /** Returns statements that fail if the role can't write every table. EXPLAIN runs nothing. */
