@@ -19,7 +19,7 @@ export class Lane {
   /** Whether the lane keeps its connection between statements, instead of returning it to the pool. */
   #isReserved: boolean;
   #connection: PostgresConnection | undefined;
-  /** A request that outlived its timeout keeps its place in the pool's queue. */
+  /** The pending request for a connection. After a timeout, it keeps its place in the pool's queue. */
   #connecting: Promise<void> | undefined;
   /** Set while the lane is suspended. See `suspendUntil`. */
   #beforeConnect: (() => Promise<void>) | undefined;
@@ -60,34 +60,31 @@ export class Lane {
     this.#beforeConnect = check;
   }
 
-  /** Runs `work`, which must discard the connection if it may be broken or in a transaction. */
-  run<T>(
-    work: (connection: PostgresConnection, discard: () => void) => Promise<T>,
-    waitMs: number,
-  ): Promise<T> {
+  /** Runs `work`, which must call `discard` if it leaves the connection broken or in a transaction. */
+  run<T>(work: (connection: PostgresConnection) => Promise<T>, waitMs: number): Promise<T> {
     return this.#queue.run(async () => {
       try {
-        return await work(this.#connection ?? (await this.#connect()), this.discard);
+        return await work(this.#connection ?? (await this.#connect()));
       } finally {
         if (!this.#isReserved) this.#release();
       }
     }, waitMs);
   }
 
+  /** Closes the connection, which also fails the statement in progress. */
+  readonly discard = (): void => {
+    const connection = this.#takeConnection();
+    if (connection) destroyConnection(connection);
+  };
+
   async #connect(): Promise<PostgresConnection> {
-    const backoff = this.#backoff;
-    if (backoff && performance.now() < backoff.until) throw backoff.error;
+    if (this.#backoff && performance.now() < this.#backoff.until) throw this.#backoff.error;
     try {
       if (this.#beforeConnect) await this.#beforeConnect();
       this.#beforeConnect = undefined;
       this.#connecting ??= this.#pool
         .connect()
-        .then((connection) => {
-          connection.on('error', this.discard);
-          this.#connection = connection;
-          // The statement that requested the connection may have timed out.
-          if (!this.#isReserved && !this.#queue.isBusy) this.#release();
-        })
+        .then((connection) => this.#onConnected(connection))
         .finally(() => (this.#connecting = undefined));
       await withTimeout(this.#connecting, CONNECT_TIMEOUT_MS);
       if (!this.#connection) throw new TransientError('connection terminated');
@@ -95,22 +92,34 @@ export class Lane {
       return this.#connection;
     } catch (cause) {
       const error = cause instanceof DatabaseError ? cause : new DatabaseError(cause);
-      const delayMs = backoff ? Math.min(2 * backoff.delayMs, MAX_BACKOFF_MS) : MIN_BACKOFF_MS;
-      const jitter = 0.5 + Math.random() / 2;
-      const until = performance.now() + delayMs * jitter;
-      this.#backoff = { error, delayMs, until };
+      this.#extendBackoff(error);
       throw error;
     }
   }
 
-  /** Closes the connection, which also fails the statement in progress. */
-  readonly discard = () => this.#release(true);
+  #onConnected(connection: PostgresConnection): void {
+    connection.on('error', this.discard);
+    this.#connection = connection;
+    // The statement that requested the connection may have timed out.
+    if (!this.#isReserved && !this.#queue.isBusy) this.#release();
+  }
 
-  #release(destroy = false): void {
+  #extendBackoff(error: DatabaseError): void {
+    const previous = this.#backoff;
+    const delayMs = previous ? Math.min(2 * previous.delayMs, MAX_BACKOFF_MS) : MIN_BACKOFF_MS;
+    const jitter = 0.5 + Math.random() / 2;
+    this.#backoff = { error, delayMs, until: performance.now() + delayMs * jitter };
+  }
+
+  /** Returns the connection to the pool. */
+  #release(): void {
+    this.#takeConnection()?.release(false);
+  }
+
+  #takeConnection(): PostgresConnection | undefined {
     const connection = this.#connection;
     this.#connection = undefined;
     connection?.off('error', this.discard);
-    if (connection && destroy) destroyConnection(connection);
-    else connection?.release(false);
+    return connection;
   }
 }
