@@ -2,7 +2,7 @@ import { sleep } from '../connection/timing.ts';
 import { type DatabaseError, LOCK_TIMEOUT } from '../connection/database-error.ts';
 import { type Lease, RENEWALS_PER_LEASE } from '../tables/lease.ts';
 import type { ActorClock } from './actor-clock.ts';
-import { createTakeoverError } from './committer.ts';
+import { createTakeoverError } from './fenced-writer.ts';
 
 const RETRY_MS = 100;
 

@@ -1,17 +1,17 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { withTimeout } from '../connection/timing.ts';
-import { getShardIndex, getShardPosition } from '../shards/layout.ts';
+import { withTimeout } from '../../connection/timing.ts';
+import { getShardIndex, getShardPosition } from '../../shards/layout.ts';
 import {
   type ActorPage,
   type ActorSummary,
   scanActors,
   summarizeActors,
-} from '../tables/actor-table.ts';
-import { fillErasureQueue } from '../tables/erasure-queue.ts';
-import { TRIMMED_FRACTION, trimHistory } from '../tables/history-table.ts';
-import type { RowChanges } from '../tables/rows.ts';
-import type { ShardTables, Tables } from '../tables/schema.ts';
-import { createBatchReader } from './batch-reader.ts';
+} from '../../tables/actor-table.ts';
+import { fillErasureQueue } from '../../tables/erasure-queue.ts';
+import { TRIMMED_FRACTION, trimHistory } from '../../tables/history-table.ts';
+import type { RowChanges } from '../../tables/rows.ts';
+import type { ShardTables, Tables } from '../../tables/schema.ts';
+import { createBatchReader } from '../batch-reader.ts';
 import type { OwnerAccess } from './owner-access.ts';
 
 /** How long a scan waits for shards that are starting. */

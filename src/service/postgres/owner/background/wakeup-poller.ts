@@ -1,6 +1,6 @@
-import type { ActorHost } from '../../actors/host/actor-host.ts';
-import { WAKE_ON_TAKEOVER } from '../../actors/system/persisted-actor.ts';
-import { getWakeTime, scanWakeups } from '../tables/wakeup-table.ts';
+import type { ActorHost } from '../../../actors/host/actor-host.ts';
+import { WAKE_ON_TAKEOVER } from '../../../actors/system/persisted-actor.ts';
+import { getWakeTime, scanWakeups } from '../../tables/wakeup-table.ts';
 import type { OwnerAccess } from './owner-access.ts';
 
 /** How far ahead timers are kept in memory. Polls must be more frequent than this. */
