@@ -2,7 +2,7 @@ import { isRpcError } from '../../../node/api/rpc-error.ts';
 import type { KeyDigest } from '../tables/key-table.ts';
 import { toRowKey } from '../../actors/row-key.ts';
 import { createBatchReader } from './batch-reader.ts';
-import type { Write } from './owned-state.ts';
+import type { Write } from './apply-writes.ts';
 
 const listKeys = ({ changes = [], untaken = [] }: Write) =>
   [...changes, ...untaken].flatMap(({ key }) => key ?? []);

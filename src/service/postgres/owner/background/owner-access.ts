@@ -3,7 +3,8 @@ import type { ActorStorage } from '../../../actors/actor-storage.ts';
 import type { HostedActorsState } from '../../../actors/stored-state.ts';
 import type { Tables } from '../../tables/schema.ts';
 import type { ActorCounts } from '../actor-counts.ts';
-import type { OwnedState, Write } from '../owned-state.ts';
+import type { Write } from '../apply-writes.ts';
+import type { OwnedState } from '../owned-state.ts';
 
 /** The parts of `Owner` that its background tasks use. */
 export interface OwnerAccess {
