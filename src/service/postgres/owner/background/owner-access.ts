@@ -6,7 +6,7 @@ import type { ActorCounts } from '../actor-counts.ts';
 import type { Write } from '../apply-writes.ts';
 import type { OwnedState } from '../owned-state.ts';
 
-/** The parts of `Owner` that its background tasks use. */
+/** The parts of `Owner` that its background tasks use. `Owner` documents the members. */
 export interface OwnerAccess {
   readonly options: { tables: Tables; storage: ActorStorage; keyRetentionMs: number; log: Log };
   readonly owned: OwnedState;

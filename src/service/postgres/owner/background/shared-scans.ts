@@ -39,13 +39,15 @@ export class SharedScans {
   #historyHeadroom = 0;
 
   readonly #summarizeActors = this.#share(summarizeActors);
-  readonly #visitActors = this.#share(visitActors);
+  readonly #visitActors = this.#share(scanForVisitors);
+  /** A trim covers the whole machine, so any one of the owners can run it. */
   readonly #trimHistory = this.#share<OwnerAccess, void>(([owner]) => this.#trim(owner));
 
   /** Completes the erasure queue of an owner's shard. */
   readonly fillErasureQueue = this.#share<OwnerAccess, void>(async (owners) => {
     const shards = owners.map(({ options }) => options.tables) as ShardTables;
     for await (const _ of fillErasureQueue(shards)) {
+      // The scan continues for as long as any of the owners needs it.
       if (owners.every(({ signal }) => signal.aborted)) owners[0].signal.throwIfAborted();
     }
   });
@@ -91,7 +93,7 @@ export class SharedScans {
 
   async #trim({ options: { tables, storage } }: OwnerAccess): Promise<void> {
     const headroomBefore = this.#historyHeadroom;
-    if (headroomBefore > 0) return;
+    if (headroomBefore > 0) return; // An earlier trim finished while this one was waiting.
     const { bytes } = storage.history;
     const remaining = await trimHistory(tables, storage.history);
     const headroom = Math.max(bytes - remaining, bytes * MIN_HEADROOM_FRACTION);
@@ -106,11 +108,13 @@ export class SharedScans {
     const waitForOwners = async () => {
       while (this.#starting.size > 0) await Promise.all(this.#starting).then(() => nextTurn());
     };
+    // After the timeout, the scan starts without the owners that are still starting.
     return createBatchReader(scan, () => withTimeout(waitForOwners(), MAX_WAIT_MS).catch(() => {}));
   }
 }
 
-async function visitActors(visitors: [ActorVisitor, ...ActorVisitor[]]): Promise<void> {
+/** Reads the actors of all visitors' shards once, and passes each visitor its part of every page. */
+async function scanForVisitors(visitors: [ActorVisitor, ...ActorVisitor[]]): Promise<void> {
   const shards = visitors.map(({ tables }) => tables) as ShardTables;
   const { count } = getShardPosition(shards[0]);
   for await (const page of scanActors(shards[0], undefined, { shards })) {

@@ -1,5 +1,5 @@
 import type { ActorHost } from '../../../actors/host/actor-host.ts';
-import { WAKE_ON_TAKEOVER } from '../../../actors/system/persisted-actor.ts';
+import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../../actors/system/persisted-actor.ts';
 import { getWakeTime, scanWakeups } from '../../tables/wakeup-table.ts';
 import type { OwnerAccess } from './owner-access.ts';
 
@@ -13,11 +13,16 @@ const MAX_CONCURRENT_WAKEUPS = 200;
 /** The most future timers that one poll schedules. Later polls find the rest. */
 const MAX_SCHEDULED_TIMERS = 2000;
 
-/** Wakes the actors that the `wakeups` table lists. */
+/**
+ * Wakes the actors that the `wakeups` table lists. The host keeps only the timers within the horizon
+ * in memory, so each poll gives it the next ones.
+ */
 export class WakeupPoller {
   readonly #owner: OwnerAccess;
   readonly #host: ActorHost;
+  /** The result of each wakeup in progress, by actor ID. */
   readonly #running = new Map<string, Promise<boolean>>();
+  /** Resumes the `start` calls that wait for capacity. */
   readonly #waiting: (() => void)[] = [];
 
   constructor(owner: OwnerAccess, host: ActorHost) {
@@ -32,38 +37,44 @@ export class WakeupPoller {
     let scheduledCount = 0;
     for await (const { id, at } of scanWakeups(owner.options.tables, owner.state.token, until)) {
       if (owner.problem !== undefined || scheduledCount === MAX_SCHEDULED_TIMERS) return;
-      if (at <= owner.now()) yield await this.start(id, at);
-      else {
+      if (at <= owner.now()) {
+        await this.start(id, (before) => this.#correctRow(id, before));
+      } else {
         scheduledCount++;
-        yield this.#host.wakeBy(id, at);
+        this.#host.wakeBy(id, at);
       }
+      yield;
     }
   }
 
   /**
-   * Starts waking an actor as soon as there is capacity.
+   * Resolves as soon as there is capacity and the wakeup has started. If the actor is already being
+   * woken, that wakeup is used.
    *
-   * @param rowTime the time in the actor's row, if the row is the reason
-   * @returns `woken`, which resolves to `false` if the database was unavailable
+   * @param onWoken see `ActorHost.wake`
+   * @returns `woken`, which resolves to `false` if the database was unavailable. It is wrapped so
+   *   that the caller can start further wakeups without waiting for this one.
    */
-  async start(id: string, rowTime?: number): Promise<{ woken: Promise<boolean> }> {
+  async start(
+    id: string,
+    onWoken?: (before: PersistedActor | undefined) => unknown,
+  ): Promise<{ woken: Promise<boolean> }> {
     while (this.#running.size >= MAX_CONCURRENT_WAKEUPS) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
     const woken =
-      this.#running.get(id) ??
-      this.#host
-        .wake(id, (before) => (rowTime === undefined ? undefined : this.#correctRow(id, before)))
-        .finally(() => {
-          this.#running.delete(id);
-          for (const resume of this.#waiting.splice(0)) resume();
-        });
+      this.#running.get(id) ?? this.#host.wake(id, onWoken).finally(() => this.#finish(id));
     this.#running.set(id, woken);
     return { woken };
   }
 
+  #finish(id: string): void {
+    this.#running.delete(id);
+    for (const resume of this.#waiting.splice(0)) resume();
+  }
+
   /** Rewrites a row that the wakeup left unchanged, so that later polls don't return it again. */
-  #correctRow(id: string, before: Parameters<typeof getWakeTime>[0]): Promise<void> | undefined {
+  #correctRow(id: string, before: PersistedActor | undefined): Promise<void> | undefined {
     const owner = this.#owner;
     const time = getWakeTime(owner.state.actors.get(id));
     if (time !== getWakeTime(before)) return undefined;
