@@ -3,9 +3,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 /** The most keys that one read looks up. */
 const MAX_BATCH_SIZE = 200;
 
+const ignore = () => {};
+
 /**
  * Returns a function that combines concurrent lookups into one read. Each lookup gets the result of
- * a read that started after the lookup.
+ * a read that started after the lookup. With the key type `void`, concurrent callers just share one call.
  *
  * @param waitForMore resolves when the read may start
  */
@@ -24,10 +26,7 @@ export function createBatchReader<Key = void, Result = void>(
         if (open?.keys === keys) open = undefined;
         return read([...keys] as [Key]);
       });
-      previous = result.then(
-        () => {},
-        () => {},
-      );
+      previous = result.then(ignore, ignore); // This doesn't retain the result.
       open = { keys, result };
     }
     open.keys.add(key);

@@ -4,6 +4,7 @@ import { type Lease, RENEWALS_PER_LEASE } from '../tables/lease.ts';
 import type { ActorClock } from './actor-clock.ts';
 import { createTakeoverError } from './fenced-writer.ts';
 
+/** The delay before a failed renewal is retried. */
 const RETRY_MS = 100;
 
 /**
@@ -19,29 +20,39 @@ export async function keepLease(
   signal: AbortSignal,
   onRenewed: () => void,
 ): Promise<void> {
-  /** Returns `false` if the database failed. */
-  const tryRenew = async () => {
-    const sentAt = clock.now();
-    const result = await lease.renew(sentAt).catch((error: Error) => error);
-    if (result === undefined) throw createTakeoverError();
-    if (typeof result !== 'number') return false;
-    clock.synchronize(sentAt, result);
-    onRenewed();
-    return true;
-  };
-
   const intervalMs = lease.durationMs / RENEWALS_PER_LEASE;
   let unreachableSince: number | undefined;
   await sleep(intervalMs, signal);
   while (!signal.aborted) {
-    const isRenewed = await tryRenew();
+    const isRenewed = await tryRenew(lease, clock);
+    if (isRenewed) onRenewed();
     const error = isRenewed ? undefined : await confirmHolder(lease, processId);
     if (error) {
       unreachableSince ??= performance.now();
       if (performance.now() - unreachableSince > lease.durationMs) throw error;
-    } else unreachableSince = undefined;
+    } else {
+      unreachableSince = undefined;
+    }
     await sleep(isRenewed ? intervalMs : RETRY_MS, signal);
   }
+}
+
+/**
+ * Renews the lease, and synchronizes the clock with the response. Returns `false` if the database failed.
+ *
+ * @throws RpcError if another process took over
+ */
+async function tryRenew(lease: Lease, clock: ActorClock): Promise<boolean> {
+  const sentAt = clock.now();
+  let serverTime: number | undefined;
+  try {
+    serverTime = await lease.renew(sentAt);
+  } catch {
+    return false;
+  }
+  if (serverTime === undefined) throw createTakeoverError();
+  clock.synchronize(sentAt, serverTime);
+  return true;
 }
 
 /**
