@@ -3,6 +3,7 @@ import { copyJson } from '../../node/wire/copy-json.ts';
 import type { Message } from '../../node/wire/message.ts';
 import { quote } from '../../node/wire/quote.ts';
 import type { TransitionFunction } from './model/transition-function.ts';
+import { isRejection } from '../../node/api/protocol.ts';
 
 /** Maximum number of message types to report. */
 const MAX_TYPES = 10;
@@ -36,7 +37,7 @@ export function findRejectedMessages(
 function getRejection(protocol: NodeProgram['protocol'], message: Message): string | undefined {
   try {
     const event = protocol.decode({ ...message, body: copyJson(message.body) });
-    return 'text' in event ? event.text : undefined;
+    return isRejection(event) ? event.text : undefined;
   } catch (error) {
     return `its schema threw ${String(error)}`;
   }
