@@ -11,7 +11,17 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const MB = 1_000_000;
 
-/** The numeric options that apply only to PostgreSQL. `title` is the unit. */
+interface NumberSchema {
+  type?: 'integer';
+  /** The unit. */
+  title: string;
+  minimum: number;
+  maximum: number;
+  default: number | undefined;
+  description: string;
+}
+
+/** The numeric options that apply only to PostgreSQL. */
 export const postgresOptions = {
   shards: {
     type: 'integer',
@@ -50,21 +60,36 @@ export const postgresOptions = {
     default: 24,
     description: 'retention period for idempotency keys',
   },
-} as const satisfies Partial<Record<keyof ServiceStartOptions, object>>;
+} as const satisfies Partial<Record<keyof ServiceStartOptions, NumberSchema>>;
 
 export const POSTGRES_OPTION_NAMES = Object.keys(
   postgresOptions,
 ) as (keyof typeof postgresOptions)[];
 
+/** The values of `postgresOptions`, with defaults, in milliseconds and bytes. */
+export interface PostgresSettings {
+  /** Absent if the machine has no shards. */
+  shardCount: number | undefined;
+  leaseMs: number;
+  stallMs: number;
+  cacheBytes: number;
+  keyRetentionMs: number;
+}
+
 /** @throws UsageError if an option is invalid */
-export function resolvePostgresOptions(options: ServiceStartOptions, nameOf: OptionNamer) {
+export function resolvePostgresOptions(
+  options: ServiceStartOptions,
+  nameOf: OptionNamer,
+): PostgresSettings {
   const resolve = (name: keyof typeof postgresOptions): number => {
-    const { title, minimum, maximum, default: fallback } = postgresOptions[name];
-    const value = options[name] ?? fallback;
-    const isNumber = name === 'shards' ? Number.isInteger(value) : typeof value === 'number';
-    if (isNumber && Number(value) >= minimum && Number(value) <= maximum) return Number(value);
+    const schema: NumberSchema = postgresOptions[name];
+    const { title, minimum, maximum } = schema;
+    const value: unknown = options[name] ?? schema.default;
+    const mustBeInteger = schema.type === 'integer';
+    const isInRange = typeof value === 'number' && value >= minimum && value <= maximum;
+    if (isInRange && (!mustBeInteger || Number.isInteger(value))) return value;
     throw new UsageError(
-      `Invalid ${nameOf(name)}: expected ${name === 'shards' ? 'an integer' : 'a number'} from ${minimum} to ${maximum} (${title}).`,
+      `Invalid ${nameOf(name)}: expected ${mustBeInteger ? 'an integer' : 'a number'} from ${minimum} to ${maximum} (${title}).`,
     );
   };
   return {
@@ -84,5 +109,6 @@ export function withoutStateLimit(definition: NodeDefinition): NodeDefinition {
   const maxState = { ...limit, default: undefined };
   const required = options.required?.filter((name) => name !== 'maxState');
   const unlimited = { ...options, required, properties: { ...options.properties, maxState } };
+  // The result inherits every other member from the definition.
   return Object.create(definition, { options: { value: unlimited } }) as NodeDefinition;
 }

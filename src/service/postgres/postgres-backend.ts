@@ -1,0 +1,152 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { NodeDefinition } from '../../node/api/define-node.ts';
+import type { Log } from '../../node/api/log.ts';
+import { RpcError } from '../../node/api/rpc-error.ts';
+import { now } from '../../node/runtime/process-environment.ts';
+import type { ActorProgram } from '../actors/actor-storage.ts';
+import { createStoppedError, type ServiceBackend, type ServiceContext } from '../run-service.ts';
+import type { Relations } from '../start-options.ts';
+import { startBackup } from './backup/backup.ts';
+import { restoreToPostgres } from './backup/restore.ts';
+import { DatabaseError } from './connection/database-error.ts';
+import { startLeaseThread } from './lease-thread.ts';
+import type { PostgresSettings } from './options.ts';
+import { errorBody } from './peers.ts';
+import { PostgresNode } from './postgres-node.ts';
+import { DefinitionRegistry } from './shards/definitions.ts';
+import { enableShards } from './shards/enable-shards.ts';
+import { Lease } from './tables/lease.ts';
+import { prepareSchema, type Tables } from './tables/schema.ts';
+
+/** The delay before the database is prepared again after a transient error. */
+const STARTUP_RETRY_MS = 250;
+
+interface BackendSetup extends Pick<Relations, 'related'> {
+  definition: NodeDefinition;
+  program: ActorProgram;
+  tables: Tables;
+  settings: PostgresSettings;
+  /** Absent if the application passed in a pool, which the lease thread can't use. */
+  url: string | undefined;
+  /** The backup file to restore at startup. */
+  restore: string | undefined;
+  log: Log;
+}
+
+/** Creates the steps that `runService` calls: first `connect`, then `start`, and finally `stop`. */
+export function createPostgresBackend(
+  setup: BackendSetup,
+  context: ServiceContext,
+): ServiceBackend {
+  const { program, tables, settings, url, related, log } = setup;
+  const stopping = new AbortController();
+  // `connect` sets these two variables.
+  let definitions: DefinitionRegistry | undefined;
+  let startupProblem: string | undefined;
+  // `start` sets these three variables.
+  let node: PostgresNode | undefined;
+  let running: Promise<void> | undefined;
+  let stopLeaseThread: (() => void) | undefined;
+
+  return {
+    async connect(signal) {
+      const onProblem = (problem: string) => {
+        if (problem !== startupProblem) log(`${problem} (retrying)`, 'warning');
+        startupProblem = problem;
+      };
+      definitions = await retryTransient(() => prepareDatabase(setup, signal), onProblem, signal);
+    },
+    start() {
+      if (url !== undefined) stopLeaseThread = startLeaseThread(url, tables, settings, log);
+      const { isShuttingDown } = context;
+      node = new PostgresNode({ program, tables, log, definitions, isShuttingDown, ...settings });
+      running = runAndReport(node, context);
+    },
+    announce: (address) =>
+      log(address ? `${tables.machine} is listening on ${address}` : 'Connected to PostgreSQL'),
+    deliver({ src, body }, respond) {
+      if (context.hasStopped()) throw createStoppedError();
+      if (!node) {
+        const text = startupProblem ?? 'This node is still starting';
+        throw new RpcError('temporarily-unavailable', text);
+      }
+      const since = now();
+      void node
+        .request(src, body)
+        .catch((error: Error) => errorBody('crash', error.message))
+        .then((response) => {
+          context.requestMetrics.recordResponse(body.type, response, since);
+          respond(response);
+        });
+    },
+    getShardHint: () => node?.shardHint,
+    getStatus: () => (node ? { service: node.status } : {}),
+    getMetrics: async () => [
+      ...program.actorStorage.getProcessMetrics(),
+      ...((await node?.getMetrics()) ?? []),
+    ],
+    async backup() {
+      if (!node) return undefined;
+      const backup = await startBackup(tables, setup, stopping.signal);
+      return related ? { ...backup, related } : backup;
+    },
+    handOver: async () => (node?.hasSuccessor ? node.release() : undefined),
+    release: async () => node?.release(),
+    async stop() {
+      stopping.abort();
+      stopLeaseThread?.();
+      node?.stop();
+      await running;
+      await tables.database.close();
+    },
+  };
+}
+
+/**
+ * Every step can be repeated, and can run in several processes concurrently.
+ *
+ * @returns the registry of definitions, if the machine has shards
+ */
+async function prepareDatabase(
+  { definition, program, tables, settings, restore, log }: BackendSetup,
+  signal: AbortSignal,
+): Promise<DefinitionRegistry | undefined> {
+  const { leaseMs, shardCount } = settings;
+  const storage = program.actorStorage;
+  await prepareSchema(tables.database, tables.schema);
+  await new Lease(tables, leaseMs).register();
+  if (restore !== undefined)
+    await restoreToPostgres(restore, tables, { definition, program, log, shardCount }, signal);
+  if (await enableShards(tables, storage, shardCount))
+    log(`Divided the actors into ${shardCount} shards`);
+  return shardCount === undefined ? undefined : DefinitionRegistry.register(tables, storage);
+}
+
+/** Repeats `attempt` until it succeeds, fails with an error that isn't transient, or `signal` aborts. */
+async function retryTransient<T>(
+  attempt: () => Promise<T>,
+  onProblem: (problem: string) => void,
+  signal: AbortSignal,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      const isTransient = error instanceof DatabaseError && error.isTransient;
+      if (signal.aborted || !isTransient) throw error;
+      onProblem(error.message);
+    }
+    await delay(STARTUP_RETRY_MS, undefined, { signal });
+  }
+}
+
+/** Runs the node, and tells the service's lifecycle when it is ready or has failed. */
+function runAndReport(node: PostgresNode, context: ServiceContext): Promise<void> {
+  // The node reports after every poll that it is ready. The promise passes on only the first report.
+  let onReady = () => {};
+  const ready = new Promise<void>((resolve) => (onReady = resolve));
+  void ready.then(() => context.send({ type: 'node.started' }));
+  return node
+    .run(onReady)
+    .catch((error: Error) => context.send({ type: 'over', failure: error.message }));
+}
