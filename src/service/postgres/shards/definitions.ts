@@ -11,6 +11,11 @@ const ROLLBACK_AFTER_MS = 60_000;
 /** The order of this many definitions is remembered. */
 const MAX_DEFINITIONS = 100;
 
+interface DefinitionRow {
+  clock: number;
+  header: string;
+}
+
 const getRowPrefix = ({ machine }: Tables) => `${machine}@`;
 
 /** Selects the definitions, given their prefix as `$1`. Another machine's name can have that prefix too, but no lease has the token -1. */
@@ -33,7 +38,7 @@ export class DefinitionRegistry implements Definitions {
     this.#tables = tables;
     this.#rowName = rowName;
     this.#listRunning = createBatchReader(async () => {
-      const rows = await database.read<{ clock: number; header: string }>(
+      const rows = await database.read<DefinitionRow>(
         `SELECT clock, header FROM ${schema}.machines WHERE ${IS_DEFINITION} AND lease_until > now()`,
         [getRowPrefix(tables)],
       );
@@ -49,7 +54,7 @@ export class DefinitionRegistry implements Definitions {
     // Unlike a counter, a time also orders the deliveries that are restored into an empty schema.
     // A new definition is later than every known one, even if the clock was set back. A known
     // definition keeps its time, so a rollback doesn't make it the latest.
-    const [row] = await database.control<{ clock: number; header: string }>(
+    const [row] = await database.control<DefinitionRow>(
       `DELETE FROM ${schema}.machines WHERE machine <> $2 AND machine IN (
          SELECT machine FROM ${schema}.machines WHERE ${IS_DEFINITION}
          ORDER BY lease_until DESC OFFSET ${MAX_DEFINITIONS - 1});
@@ -61,11 +66,7 @@ export class DefinitionRegistry implements Definitions {
        RETURNING clock, header, ${REQUIRE_FLUSH}`,
       [prefix, prefix + digest, JSON.stringify({ machineVersion: version })],
     );
-    return new DefinitionRegistry(
-      tables,
-      prefix + digest,
-      toDefinition(row as NonNullable<typeof row>),
-    );
+    return new DefinitionRegistry(tables, prefix + digest, toDefinition(row as DefinitionRow));
   }
 
   /** Records that this process still runs its definition. */
@@ -77,6 +78,7 @@ export class DefinitionRegistry implements Definitions {
     );
   }
 
+  /** Returns whether a definition is later than every definition that a process has recently run. */
   async isRolledBack(definition: Definition): Promise<boolean> {
     try {
       return (await this.#listRunning()).every((running) => isLater(definition, running));
@@ -86,7 +88,7 @@ export class DefinitionRegistry implements Definitions {
   }
 }
 
-const toDefinition = ({ clock, header }: { clock: number; header: string }): Definition => ({
+const toDefinition = ({ clock, header }: DefinitionRow): Definition => ({
   deployedAt: Number(clock),
   version: JSON.parse(header).machineVersion,
 });

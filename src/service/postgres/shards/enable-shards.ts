@@ -12,7 +12,12 @@ import {
   SHARDED_VERSION,
   toShardIndexSql,
 } from './layout.ts';
-import { decodeState, encodeHeader, parseHeader } from '../tables/header.ts';
+import { decodeState, encodeHeader, type Header, parseHeader } from '../tables/header.ts';
+
+interface MachineRow {
+  header: string | null;
+  clock: number;
+}
 
 /**
  * Divides an unsharded machine in one transaction, which also fences its owner. Does nothing
@@ -20,63 +25,93 @@ import { decodeState, encodeHeader, parseHeader } from '../tables/header.ts';
  *
  * @throws UsageError if the machine already has a different number of shards
  */
-export async function enableShards(tables: Tables, storage: ActorStorage, count?: number) {
-  const { database, schema, machine } = tables;
-  /** Returns the machine's row, or `undefined` if the machine already has the configured layout. */
-  const readIfUndivided = async (query: Query, lock = '') => {
-    const [row] = await query<{ header: string | null; clock: number }>(
-      `SELECT header, clock FROM ${schema}.machines WHERE machine = $1 ${lock}`,
-      [machine],
-    );
-    const { header = null, clock = 0 } = row ?? {};
-    checkShardCount(machine, header, count);
-    return parseHeader(header).shards === count ? undefined : { header, clock };
+export async function enableShards(
+  tables: Tables,
+  storage: ActorStorage,
+  count?: number,
+): Promise<boolean> {
+  const { database } = tables;
+  const needsDividing = ({ header }: MachineRow) => {
+    checkShardCount(tables.machine, header, count);
+    return parseHeader(header).shards !== count;
   };
-  if (!(await readIfUndivided(database.control)) || count === undefined) return false;
+  // The first check takes no lock, so an ordinary start never waits for the owner.
+  const unlockedRow = await readMachineRow(tables, database.control);
+  if (!needsDividing(unlockedRow) || count === undefined) return false;
   return database.transaction(async (query) => {
-    const current = await readIfUndivided(query, 'FOR UPDATE');
-    if (!current) return false;
-    const run: Query = (text, values) => query(text, values, BULK_TIMEOUT_MS);
-    const rows = await run<{ key: string; data: string }>(
-      `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND NOT ${IS_KEY_ENTRY}`,
-      [machine],
-    );
-    const { state, notes } = decodeState(storage, current.header, rows.map(parseData<Json>));
-    if (!notes.isIndexed) {
-      const now = Math.max(Number(current.clock), Date.now());
-      for await (const _ of importKeys(tables, state.erasure?.keys ?? {}, now, run)) {
-        // Each step copies one page.
-      }
-    }
-    const targets = rows.flatMap((row) => {
-      const [map, id] = parseData(row);
-      return listTargetShards(map, id, count).map((index) => [row.key, String(index)] as const);
-    });
-    const { version } = storage.store;
-    // Moves the entries and the wakeups to their shards. Each shard's lease continues the machine's
-    // sequence number, token, and clock, so none goes back. The last statement fences the owner.
-    await run(
-      `INSERT INTO ${schema}.entries SELECT $2 || index, key, data
-       FROM ${schema}.entries JOIN unnest($3::text[], $4::text[]) AS target (key, index) USING (key)
-       WHERE machine = $1;
-       DELETE FROM ${schema}.entries WHERE machine = $1;
-       UPDATE ${schema}.wakeups SET machine = $2 || ${toShardIndexSql(count)} WHERE machine = $1;
-       INSERT INTO ${schema}.machines (machine, seq, token, clock, header)
-       SELECT $2 || index, seq, token, clock, $5 FROM ${schema}.machines, generate_series(0, ${count - 1}) AS index
-       WHERE machine = $1;
-       UPDATE ${schema}.machines SET owner = '', lease_until = '-infinity', seq = seq + 2, header = $6
-       WHERE machine = $1 RETURNING ${REQUIRE_FLUSH}`,
-      [
-        machine, // $1
-        getShardPrefix(machine), // $2
-        targets.map(([key]) => key), // $3
-        targets.map(([, index]) => index), // $4
-        encodeHeader(version, state, { ...notes, migratedTo: undefined }), // $5, for each shard
-        JSON.stringify({ version: SHARDED_VERSION, shards: count, charts: state.charts }), // $6
-      ],
+    const row = await readMachineRow(tables, query, 'FOR UPDATE');
+    if (!needsDividing(row)) return false; // Another process has just divided the machine.
+    await divide(tables, storage, row, count, (text, values) =>
+      query(text, values, BULK_TIMEOUT_MS),
     );
     return true;
   });
+}
+
+async function readMachineRow(
+  { schema, machine }: Tables,
+  query: Query,
+  lock: '' | 'FOR UPDATE' = '',
+): Promise<MachineRow> {
+  const [row] = await query<MachineRow>(
+    `SELECT header, clock FROM ${schema}.machines WHERE machine = $1 ${lock}`,
+    [machine],
+  );
+  return row ?? { header: null, clock: 0 };
+}
+
+/** @param query runs in a transaction that has locked the machine's row */
+async function divide(
+  tables: Tables,
+  storage: ActorStorage,
+  { header, clock }: MachineRow,
+  count: number,
+  query: Query,
+): Promise<void> {
+  const { schema, machine } = tables;
+  const rows = await query<{ key: string; data: string }>(
+    `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND NOT ${IS_KEY_ENTRY}`,
+    [machine],
+  );
+  const { state, notes } = decodeState(storage, header, rows.map(parseData<Json>));
+  // Shards keep no keys in `entries`, so the keys of an earlier release must be copied first.
+  if (!notes.isIndexed) {
+    const now = Math.max(Number(clock), Date.now());
+    for await (const _ of importKeys(tables, state.erasure?.keys ?? {}, now, query)) {
+      // Each step copies one page.
+    }
+  }
+  const targets = rows.flatMap((row) => {
+    const [map, id] = parseData(row);
+    return listTargetShards(map, id, count).map((index) => ({ key: row.key, index }));
+  });
+  const shardHeader = encodeHeader(storage.store.version, state, {
+    ...notes,
+    migratedTo: undefined,
+  });
+  const machineHeader: Header = { version: SHARDED_VERSION, shards: count, charts: state.charts };
+  // Moves the entries and the wakeups to their shards. Each shard's lease continues the machine's
+  // sequence number, token, and clock, so none goes back. The last statement fences the owner.
+  await query(
+    `INSERT INTO ${schema}.entries SELECT $2 || index, key, data
+     FROM ${schema}.entries JOIN unnest($3::text[], $4::text[]) AS target (key, index) USING (key)
+     WHERE machine = $1;
+     DELETE FROM ${schema}.entries WHERE machine = $1;
+     UPDATE ${schema}.wakeups SET machine = $2 || ${toShardIndexSql(count)} WHERE machine = $1;
+     INSERT INTO ${schema}.machines (machine, seq, token, clock, header)
+     SELECT $2 || index, seq, token, clock, $5 FROM ${schema}.machines, generate_series(0, ${count - 1}) AS index
+     WHERE machine = $1;
+     UPDATE ${schema}.machines SET owner = '', lease_until = '-infinity', seq = seq + 2, header = $6
+     WHERE machine = $1 RETURNING ${REQUIRE_FLUSH}`,
+    [
+      machine, // $1
+      getShardPrefix(machine), // $2
+      targets.map(({ key }) => key), // $3
+      targets.map(({ index }) => String(index)), // $4
+      shardHeader, // $5
+      JSON.stringify(machineHeader), // $6
+    ],
+  );
 }
 
 /** Returns the shards that get a copy of an entry in a resident map. */

@@ -43,7 +43,7 @@ export async function endMembership(tables: Tables): Promise<void> {
   ]);
 }
 
-/** Returns the other processes that can run shards. */
+/** Returns the other processes that can run shards. A row that has expired has no `owner`. */
 export function listMembers({ machine, processId }: Tables, leases: Map<string, LeaseState>) {
   return [...leases].flatMap(([name, { owner }]) =>
     owner !== processId && name === getShardPrefix(machine) + owner ? [owner] : [],
@@ -60,6 +60,7 @@ export function getShare(processId: string, others: readonly string[], owners: r
   const count = (id: string) => owners.filter((owner) => owner === id).length;
   const ownCount = count(processId);
   const isAhead = (id: string) => (count(id) === ownCount ? id < processId : count(id) > ownCount);
+  // In this order, the processes take turns getting one shard each.
   const rank = others.filter(isAhead).length;
   return Math.ceil((owners.length - rank) / (others.length + 1));
 }

@@ -4,7 +4,7 @@ import { IS_KEY_ENTRY } from '../tables/key-table.ts';
 import { type Entry, parseData, type StoreState } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
 import { listShards } from './layout.ts';
-import { parseHeader } from '../tables/header.ts';
+import { type Header, parseHeader } from '../tables/header.ts';
 
 type StreamRecord = NonNullable<ReturnType<StoreState['arrived']['get']>>;
 
@@ -22,7 +22,8 @@ export async function readUnsharded(
       `SELECT header FROM ${schema}.machines WHERE machine = ANY ($1)`,
       [names],
     );
-  const [{ header = null } = {}] = await readHeaders([machine]);
+  const [machineRow] = await readHeaders([machine]);
+  const header = machineRow?.header ?? null;
   const { shards, charts } = parseHeader(header);
   const names = listShards(tables, shards).map(({ leaseName }) => leaseName);
   const rows = await query<{ data: string }>(
@@ -31,36 +32,40 @@ export async function readUnsharded(
   );
   const entries = rows.map(parseData<Json>);
   if (shards === undefined) return { header, entries };
-  const headers = (await readHeaders(names)).map((row) => JSON.parse(row.header as string));
-  const all = headers.map(({ members }) => members as StoreState);
-  const members = {
-    charts,
-    token: Math.max(...all.map(({ token }) => token)),
-    lastGone: Math.max(...all.map(({ lastGone = 0 }) => lastGone)),
-    // The schedule with the most passes left covers the deleted actors of every shard.
-    erasure: all
-      .map(({ erasure }) => erasure)
-      .toSorted((a, b) => (b?.left ?? 0) - (a?.left ?? 0))[0],
-  };
-  return {
-    header: JSON.stringify({ version: headers[0].version, members }),
-    entries: mergeEntries(entries),
-  };
+  const headers = (await readHeaders(names)).map((row) => parseHeader(row.header));
+  return { header: JSON.stringify(mergeHeaders(headers, charts)), entries: mergeEntries(entries) };
 }
 
-/** Adds up the traffic counters, and unites the records of received deliveries. An outbox is in only one shard. */
+/** Omits the notes, because they describe the tables of one shard. */
+function mergeHeaders(headers: readonly Header[], charts: Header['charts']): Header {
+  const states = headers.map(({ members }) => members as StoreState);
+  // The schedule with the most passes left covers the deleted actors of every shard.
+  const [erasure] = states
+    .map((state) => state.erasure)
+    .toSorted((a, b) => (b?.left ?? 0) - (a?.left ?? 0));
+  const token = Math.max(...states.map((state) => state.token));
+  const lastGone = Math.max(...states.map((state) => state.lastGone ?? 0));
+  return { version: headers[0]?.version, members: { charts, token, lastGone, erasure } };
+}
+
+/** Combines the entries that have the same map and key. */
 function mergeEntries(entries: readonly Entry[]): Iterable<Entry> {
   const merged = new Map<string, Entry>();
   for (const [storedMap, key, value] of entries) {
+    // Each shard ages its records of deliveries on its own, so the two generations become one.
     const map = storedMap === 'earlierArrived' ? 'arrived' : storedMap;
-    const earlier: unknown = merged.get(`${map} ${key}`)?.[2];
-    let combined: unknown = value;
-    if (typeof earlier === 'number') combined = earlier + (value as number);
-    else if (earlier && map === 'arrived')
-      combined = mergeStreams(earlier as StreamRecord, value as unknown as StreamRecord);
-    merged.set(`${map} ${key}`, [map, key, combined as Json]);
+    const [, , earlier] = merged.get(`${map} ${key}`) ?? [];
+    merged.set(`${map} ${key}`, [map, key, mergeValues(map, earlier, value) as Json]);
   }
   return merged.values();
+}
+
+/** Adds up traffic counters, and unites the records of received deliveries. An outbox is in only one shard. */
+function mergeValues(map: string, earlier: unknown, value: unknown): unknown {
+  if (typeof earlier === 'number') return earlier + (value as number);
+  if (earlier && map === 'arrived')
+    return mergeStreams(earlier as StreamRecord, value as StreamRecord);
+  return value;
 }
 
 /** Unites two sets of received sequence numbers. Ranges that overlap or touch become one range. */

@@ -12,6 +12,11 @@ export interface Broadcast {
   byActorIfId?: true;
 }
 
+/**
+ * - `byActor`: the shard of the actor whose `id` the request has.
+ * - `anyShard`: one shard, because all would give the same response.
+ * - `poll`: the shards of the watched actors. See `ShardPolls`.
+ */
 export type Route = 'byActor' | 'anyShard' | 'poll' | Broadcast;
 
 /** Which shards serve each type of request. */
@@ -46,6 +51,8 @@ const ROUTES: Record<ActorRequestBody['type'], Route> = {
 /** Any shard can reject a request that is not for actors. */
 export const getRoute = (type: string): Route =>
   Object.hasOwn(ROUTES, type) ? ROUTES[type as keyof typeof ROUTES] : 'anyShard';
+
+export const isError = ({ type }: Body) => type === 'error';
 
 /** Returns the items of an array field of all responses. */
 export const concat = <Item>(responses: Body[], field: string) =>

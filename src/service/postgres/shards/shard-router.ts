@@ -1,9 +1,8 @@
 import { errorCodes } from '../../../node/wire/error-codes.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import { LONG_POLL_MS } from '../../actors/queries/follow-actor.ts';
-import { getClientAddress } from '../../actors/reply-address.ts';
 import { getShardIndex } from './layout.ts';
-import { type Broadcast, concat, getRoute } from './routes.ts';
+import { type Broadcast, getRoute, isError } from './routes.ts';
+import { ShardPolls } from './shard-polls.ts';
 
 /** One shard, wherever it runs. */
 export interface RoutedShard {
@@ -14,38 +13,41 @@ export interface RoutedShard {
   readonly isAvailable: boolean;
 }
 
-/** A `latest` request to one shard. */
-interface Poll {
-  response?: Body;
-  done: Promise<unknown>;
-}
-
-const isError = ({ type }: Body) => type === 'error';
-const hasChanges = ({ changes, gone }: Body) => [changes, gone].flat().some(Boolean);
-
 /** Sends a request to the shard of its actor, or to every shard, and combines the responses. */
 export class ShardRouter {
   readonly #shards: readonly RoutedShard[];
-  /** The polls whose results no client has received yet, by client and actor versions. */
-  readonly #polls = new Map<string, Poll>();
+  readonly #polls: ShardPolls;
 
   constructor(shards: readonly RoutedShard[]) {
     this.#shards = shards;
+    this.#polls = new ShardPolls(shards.length, (index, source, body) =>
+      this.#getShard(index).handle(source, body),
+    );
   }
 
   handle(source: string, body: Body): Promise<Body> {
-    const shards = this.#shards;
-    if (shards.length === 1) return (shards[0] as RoutedShard).handle(source, body);
-    const { type, id } = body;
-    const route = getRoute(type);
-    if (route === 'poll') return this.#poll(source, body);
-    if (typeof route === 'object' && !(route.byActorIfId && id))
-      return this.#broadcast(source, body, route);
-    const shard =
-      route === 'anyShard'
-        ? (shards.find(({ isLocal }) => isLocal) ?? shards.find(({ isAvailable }) => isAvailable))
-        : shards[getShardIndex(id as string, shards.length)];
-    return (shard ?? (shards[0] as RoutedShard)).handle(source, body);
+    if (this.#shards.length === 1) return this.#getShard(0).handle(source, body);
+    const route = getRoute(body.type);
+    if (route === 'poll') return this.#polls.handle(source, body);
+    if (route === 'anyShard') return this.#pickAnyShard().handle(source, body);
+    if (route === 'byActor' || (route.byActorIfId && body['id'])) {
+      const index = getShardIndex(body['id'] as string, this.#shards.length);
+      return this.#getShard(index).handle(source, body);
+    }
+    return this.#broadcast(source, body, route);
+  }
+
+  #getShard(index: number): RoutedShard {
+    return this.#shards[index] as RoutedShard;
+  }
+
+  /** Prefers a shard that needs no forwarding. If no shard is available, the first one reports why. */
+  #pickAnyShard(): RoutedShard {
+    return (
+      this.#shards.find(({ isLocal }) => isLocal) ??
+      this.#shards.find(({ isAvailable }) => isAvailable) ??
+      this.#getShard(0)
+    );
   }
 
   async #broadcast(source: string, body: Body, { combine }: Broadcast): Promise<Body> {
@@ -59,41 +61,5 @@ export class ShardRouter {
       return hadEffect ? { ...error, code: errorCodes.timeout } : error;
     }
     return { type: `${body.type}_ok`, ...combine(responses, body) };
-  }
-
-  /**
-   * Responds as soon as one shard reports a change. The polls of the other shards continue, and the
-   * client's next request picks them up, so that a busy shard cannot hide the changes of a slower one.
-   */
-  async #poll(source: string, body: Body): Promise<Body> {
-    const since = body['since'] as [id: string, version: number][];
-    const indexes = since.map(([id]) => getShardIndex(id, this.#shards.length));
-    const polls = new Map<string, Poll>();
-    for (const index of new Set(indexes.length > 0 ? indexes : [0])) {
-      const part = { ...body, since: since.filter((_, position) => indexes[position] === index) };
-      const key = JSON.stringify([getClientAddress(source), body['machine'], part.since]);
-      polls.set(key, this.#polls.get(key) ?? this.#startPoll(key, index, source, part));
-    }
-    const listResponses = () => [...polls.values()].flatMap(({ response }) => response ?? []);
-    if (!listResponses().some(hasChanges))
-      await Promise.race(Array.from(polls.values(), ({ done }) => done));
-    for (const [key, { response }] of polls) if (response) this.#polls.delete(key);
-    const responses = listResponses();
-    const error = responses.some(hasChanges) ? undefined : responses.find(isError);
-    const [changes, gone] = [concat(responses, 'changes'), concat(responses, 'gone')];
-    return error ?? ({ type: 'latest_ok', changes, gone } as Body);
-  }
-
-  #startPoll(key: string, index: number, source: string, body: Body): Poll {
-    const forget = () => this.#polls.get(key) === poll && this.#polls.delete(key);
-    const poll: Poll = {
-      done: this.#shards[index]?.handle(source, body).then((response) => {
-        poll.response = response;
-        if (hasChanges(response)) setTimeout(forget, LONG_POLL_MS).unref();
-        else forget();
-      }) as Promise<unknown>,
-    };
-    this.#polls.set(key, poll);
-    return poll;
   }
 }

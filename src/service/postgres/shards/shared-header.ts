@@ -6,13 +6,19 @@ import type { Header } from '../tables/header.ts';
 import type { Tables } from '../tables/schema.ts';
 import { checkShardCount, listShards } from './layout.ts';
 
+/*
+ * An actor refers to its machine version by a number, which the stored data calls a `chart`. With
+ * shards, the numbered versions are in the machine's own row, which all shards share.
+ */
+
 /** Makes this process's machine version current. It retains only the versions in `used`, or all if that is omitted. */
 export function registerMachineVersion(
   { machineVersion }: ActorStorage,
   charts: Charts | undefined,
   used: readonly number[] = Object.keys(charts?.all ?? {}).map(Number),
 ): Charts {
-  // 0 stands for an actor without a version number.
+  // `registerChartVersion` retains the versions of the actors that it gets, so each used version
+  // needs a placeholder. 0 stands for an actor without a version number.
   const actors = used.map((chart) => (chart === 0 ? {} : { chart }));
   let next = charts;
   for (const version of listVersionsToRegister(charts, machineVersion))
