@@ -19,6 +19,7 @@ const STALLED_RENEWALS_PER_LEASE = 6;
 /** The thread closes its connection after this many renewal intervals without a renewal. */
 const MAX_IDLE_INTERVALS = 10;
 
+/** Everything that the thread needs, including the constants, which it can't import. */
 interface ThreadData {
   driverPath: string;
   settings: ClientConfig;
@@ -40,7 +41,7 @@ interface ThreadData {
  */
 export function startLeaseThread(
   url: string,
-  { schema, processId }: Tables,
+  tables: Tables,
   { leaseMs, stallMs }: { leaseMs: number; stallMs: number },
   log: Log,
 ): () => void {
@@ -50,21 +51,7 @@ export function startLeaseThread(
       'warning',
     );
   try {
-    const renewalIntervalMs = leaseMs / STALLED_RENEWALS_PER_LEASE;
-    const statementTimeoutMs = leaseMs / 2;
-    // A lease that another process has taken has another owner, so this can't take it back.
-    const renew = `UPDATE ${schema}.machines SET lease_until = ${getLeaseEnd(leaseMs)} WHERE owner = $1`;
-    const workerData: ThreadData = {
-      driverPath: createRequire(import.meta.url ?? `${process.cwd()}/`).resolve('pg'),
-      settings: { ...getConnectionSettings(url), query_timeout: leaseMs },
-      statement: buildStatement(renew, [processId], statementTimeoutMs),
-      ticks: new Int32Array(new SharedArrayBuffer(4)),
-      tickMs: TICK_MS,
-      blockedAfterMs: BLOCKED_AFTER_MS,
-      disconnectAfterMs: MAX_IDLE_INTERVALS * renewalIntervalMs,
-      renewalIntervalMs,
-      stallMs,
-    };
+    const workerData = createThreadData(url, tables, leaseMs, stallMs);
     const worker = new Worker(`(${String(renewDuringStalls)})()`, {
       eval: true,
       execArgv: [],
@@ -82,6 +69,30 @@ export function startLeaseThread(
   }
 }
 
+function createThreadData(
+  url: string,
+  { schema, processId }: Tables,
+  leaseMs: number,
+  stallMs: number,
+): ThreadData {
+  const renewalIntervalMs = leaseMs / STALLED_RENEWALS_PER_LEASE;
+  const statementTimeoutMs = leaseMs / 2;
+  // A lease that another process has taken has another owner, so this can't take it back.
+  const renew = `UPDATE ${schema}.machines SET lease_until = ${getLeaseEnd(leaseMs)} WHERE owner = $1`;
+  return {
+    // `import.meta.url` is undefined if an application is bundled as CommonJS.
+    driverPath: createRequire(import.meta.url ?? `${process.cwd()}/`).resolve('pg'),
+    settings: { ...getConnectionSettings(url), query_timeout: leaseMs },
+    statement: buildStatement(renew, [processId], statementTimeoutMs),
+    ticks: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
+    tickMs: TICK_MS,
+    blockedAfterMs: BLOCKED_AFTER_MS,
+    disconnectAfterMs: MAX_IDLE_INTERVALS * renewalIntervalMs,
+    renewalIntervalMs,
+    stallMs,
+  };
+}
+
 /**
  * The thread runs this function's source text, so it must not refer to anything outside itself. That
  * rules out named inner functions, which an application's bundler can wrap in a helper.
@@ -95,11 +106,14 @@ async function renewDuringStalls(): Promise<void> {
   let lastTick = { count: -1, at: 0 };
   let renewedAt = 0;
   for (;;) {
+    // 1. Find out for how long the main thread has been blocked.
     const now = performance.now();
     const count = Atomics.load(data.ticks, 0);
     if (count !== lastTick.count) lastTick = { count, at: now };
     const blockedMs = now - lastTick.at;
     const isStalled = blockedMs > data.blockedAfterMs && blockedMs <= data.stallMs;
+
+    // 2. Renew the leases if the main thread can't.
     let hasFailed = false;
     if (isStalled && now - renewedAt >= data.renewalIntervalMs) {
       try {
@@ -113,6 +127,8 @@ async function renewDuringStalls(): Promise<void> {
         hasFailed = true; // The main thread reports database errors.
       }
     }
+
+    // 3. Close a connection that is broken or no longer needed.
     if (hasFailed || now - renewedAt >= data.disconnectAfterMs) {
       client?.end().catch(() => {});
       client = undefined;

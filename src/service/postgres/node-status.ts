@@ -24,24 +24,28 @@ export function describeShards(
 ): ServiceStatus {
   const owners = shards.flatMap(({ owner }) => owner ?? []);
   const ownerIds = shards.map(({ ownerId }) => ownerId);
+  // For its own shards, this process has newer numbers than the leases that it last read.
   const seq = sum(shards.map(({ owner, state }) => (owner ?? state).seq));
+  const term = Math.max(...shards.map(({ owner, state }) => (owner?.state ?? state).token));
   const { maxStateLength, store } = options.program.actorStorage;
-  const stateLength = getStateLength(owners, maxStateLength < Infinity);
+  const hasLimit = maxStateLength < Infinity;
+  const stateLength = getStateLength(owners, hasLimit);
   const full = owners.find(({ isFull }) => isFull)?.fullMessage;
   return {
     role: owners.length > 0 ? 'owner' : 'standby',
+    // The leader is the first shard's owner, but only while every shard has an owner.
     leader: ownerIds.includes('') ? null : (ownerIds[0] as string),
     // If the crash of one process made the others unready, a load balancer would stop all traffic.
     isReady:
       shards.some(({ isAvailable }) => isAvailable) &&
       owners.every(({ problem }) => problem === undefined),
-    term: Math.max(...shards.map(({ owner, state }) => (owner?.state ?? state).token)),
+    term,
     commitIndex: seq,
     appliedIndex: seq,
     logEntries: 0,
     snapshotLength: 0,
     ...(stateLength !== undefined && { stateLength }),
-    ...(owners.length > 0 && maxStateLength < Infinity && { maxStateLength }),
+    ...(owners.length > 0 && hasLimit && { maxStateLength }),
     ...(full !== undefined && { full }),
     lag: {},
     members: [...new Set([options.tables.processId, ...others, ...ownerIds])]

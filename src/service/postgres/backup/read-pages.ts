@@ -73,11 +73,11 @@ async function* readSource(
     // `start` is the size of the preceding rows, so a page has at least one row, however large.
     const rows = await query<{ key: string; data: string }>(
       `SELECT key, data FROM (
-           SELECT *, sum(octet_length(data)) OVER (ORDER BY key) - octet_length(data) AS start FROM (
-             SELECT ${column} AS key, data FROM ${schema}.${table} AS stored
-             WHERE machine = $1 AND ${column} > $2 AND ${condition} ORDER BY ${column} LIMIT ${PAGE_SIZE}
-           ) AS matches
-         ) AS measured WHERE start < ${PAGE_BYTES} ORDER BY key`,
+         SELECT *, sum(octet_length(data)) OVER (ORDER BY key) - octet_length(data) AS start FROM (
+           SELECT ${column} AS key, data FROM ${schema}.${table} AS stored
+           WHERE machine = $1 AND ${column} > $2 AND ${condition} ORDER BY ${column} LIMIT ${PAGE_SIZE}
+         ) AS matches
+       ) AS measured WHERE start < ${PAGE_BYTES} ORDER BY key`,
       [machine, after],
       BULK_TIMEOUT_MS,
     );

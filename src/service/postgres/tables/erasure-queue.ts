@@ -116,13 +116,13 @@ async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal:
     // `page` has the marks from before the update, so only a final pass erases what it has just marked.
     const rows: { key: string; data: string; is_due: boolean }[] = await database.scan(
       `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
-           SELECT ctid AS row_id, key, data, orphaned_at FROM ${table}
-           WHERE machine = $1 AND key > $2 AND key < $3 ORDER BY key LIMIT ${PAGE_SIZE}
-         ), marked AS (
-           UPDATE ${table} SET orphaned_at = $4
-           WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE orphaned_at IS NULL))
-         )
-         SELECT key, data, $5 OR orphaned_at < $4 AS is_due FROM page ORDER BY key`,
+         SELECT ctid AS row_id, key, data, orphaned_at FROM ${table}
+         WHERE machine = $1 AND key > $2 AND key < $3 ORDER BY key LIMIT ${PAGE_SIZE}
+       ), marked AS (
+         UPDATE ${table} SET orphaned_at = $4
+         WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE orphaned_at IS NULL))
+       )
+       SELECT key, data, $5 OR orphaned_at < $4 AS is_due FROM page ORDER BY key`,
       [queue, after, end, passAt, isFinal],
       BULK_TIMEOUT_MS,
     );
