@@ -86,7 +86,7 @@ export class InboundRequests {
   settle(isTaken: boolean, actor: AnyActor): boolean {
     const request = this.#current;
     this.#current = undefined;
-    if (!request) return true;
+    if (!request) return true; // `recordReply` has cleared it.
     if (isTaken) {
       const { type, src, body } = request;
       const { value: state } = actor.getSnapshot();
@@ -126,8 +126,9 @@ export class InboundRequests {
     if (now < this.#nextScanAt) return;
     this.#nextScanAt = now + SCAN_INTERVAL_MS;
     for (const [key, pending] of this.#pending) {
-      if (pending.since > now - OVERDUE_AFTER_MS) return;
+      if (pending.since > now - OVERDUE_AFTER_MS) return; // The remaining requests are newer.
       this.#warnUnanswered(pending);
+      // A listener still gets a late reply.
       if (pending.onReply) pending.state = undefined;
       else this.#pending.delete(key);
     }
