@@ -1,7 +1,8 @@
 import { Writable } from 'node:stream';
 import { describe, expect, it } from '@jest/globals';
 import { List } from '../../../src/replication/collections/list.ts';
-import { createBackpressureClock, Outbox } from '../../../src/node/runtime/outbox.ts';
+import { createBackpressureClock } from '../../../src/node/runtime/backpressure-clock.ts';
+import { Outbox } from '../../../src/node/runtime/outbox.ts';
 
 /** Creates a stream that completes one write each time `completeWrite` is called. */
 function createSlowStream() {

@@ -14,12 +14,15 @@ const MIGRATION_HINTS: Readonly<Record<string, string>> = {
   '--gather': 'Omit this option. Messages are no longer delayed for batching.',
 };
 
+/** Captures the name in Commander's `unknown option '--x'`, or in the bundler's `"x" is not exported`. */
+const UNKNOWN_NAME = /(?:unknown (?:option|command) '|^")([\w-]+)/m;
+
 /**
  * Appends a migration hint to an error message about an unknown name, if an earlier release
  * supported that name.
  */
 export function addRemovedNameHint(errorMessage: string): string {
-  const name = /(?:unknown (?:option|command) '|^")([\w-]+)/m.exec(errorMessage)?.[1] ?? '';
+  const name = UNKNOWN_NAME.exec(errorMessage)?.[1] ?? '';
   if (!Object.hasOwn(MIGRATION_HINTS, name)) return errorMessage;
   return `${errorMessage.trimEnd()}\n${name} has been removed. ${MIGRATION_HINTS[name]}\n`;
 }

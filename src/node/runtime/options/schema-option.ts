@@ -2,6 +2,7 @@ import { InvalidArgumentError, Option } from 'commander';
 import type { TSchema } from 'typebox';
 import { Check, Errors } from 'typebox/schema';
 import { toKebabCase } from './option-variable.ts';
+import { parseNumberArgument } from './number-argument.ts';
 
 /** The JSON Schema keywords that are used to build a command-line option. */
 interface OptionSchema {
@@ -43,6 +44,7 @@ export function createSchemaOption(key: string, schema: TSchema & OptionSchema):
   );
   const choices = getChoices(schema);
   if (choices) {
+    // `choices` lists the values in the help text and installs a case-sensitive parser.
     const check = option.choices(choices).parseArg;
     return option.argParser((text, previous) => check?.(normalizeChoice(text, choices), previous));
   }
@@ -81,6 +83,7 @@ function parseCandidates(text: string, { type, title, items }: OptionSchema): un
   if (type === 'array') {
     const choices = items && getChoices(items);
     const list = [...new Set(text.split(',').map((item) => normalizeChoice(item, choices)))];
+    // `none` means an empty list, unless the schema accepts it as an item.
     return text.trim().toLowerCase() === 'none' ? [list, []] : [list];
   }
   const number =
@@ -96,7 +99,8 @@ function describeExpectedValue(schema: TSchema & OptionSchema, text: string): st
     return `must be ${describeRange(schema)}${formatCommaHint(text)}`;
   const choices = items && getChoices(items);
   if (choices) return `must be one or more of ${choices.join(', ')}, separated by commas`;
-  return Errors(schema, text)[1][0]?.message ?? 'is not valid';
+  const [, errors] = Errors(schema, text);
+  return errors[0]?.message ?? 'is not valid';
 }
 
 function describeRange(schema: OptionSchema): string {
@@ -109,39 +113,6 @@ function describeRange(schema: OptionSchema): string {
   ].flat();
   const kind = type === 'integer' ? 'an integer' : 'a number';
   return [kind, bounds.join(' and ')].filter(Boolean).join(' ');
-}
-
-/** The length of each time unit in milliseconds. */
-const MS_PER_UNIT: Record<string, number> = {
-  ms: 1,
-  s: 1000,
-  min: 60_000,
-  h: 3_600_000,
-  hours: 3_600_000,
-  d: 86_400_000,
-};
-
-/** Integers with thousands separators. */
-const GROUPED_INTEGER = /^\d{1,3}(,\d{3})+$/;
-
-/**
- * Parses a number such as `20`. Durations can have a unit (`20s`, `500ms`, `2min`), and integers
- * can have thousands separators (`1,000`). Returns `undefined` if the text is invalid.
- *
- * @param unit The unit of the result, such as `s`.
- */
-export function parseNumberArgument(
-  text: string,
-  unit = '',
-  isInteger = false,
-): number | undefined {
-  const word = text.trim();
-  if (isInteger && GROUPED_INTEGER.test(word)) return Number(word.replaceAll(',', ''));
-  const [, digits, suffix = ''] = /^([\d.]+) ?([a-z]+)$/i.exec(word) ?? [];
-  const [from, to] = [suffix, unit].map((name) => MS_PER_UNIT[name.toLowerCase()]);
-  const isTime = from !== undefined && to !== undefined;
-  const number = isTime ? (Number(digits) * from) / to : Number(word);
-  return word === '' || Number.isNaN(number) ? undefined : number;
 }
 
 /**

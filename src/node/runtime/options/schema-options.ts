@@ -23,6 +23,7 @@ export function createSchemaOptions(key: string, schema: TSchema, nodeName?: str
   preferred.attributeName = () => key;
   original.description = `alias for ${preferred.long}`;
   original.default(undefined);
+  // Commander would let the alias's variable overwrite the preferred one.
   if (preferred.envVar !== undefined && preferred.envVar in process.env) delete original.envVar;
   return [preferred, original];
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { parseNumberArgument } from '../../../../src/node/runtime/options/schema-option.ts';
+import { parseNumberArgument } from '../../../../src/node/runtime/options/number-argument.ts';
 import fc from '../../../support/fast-check.ts';
 
 /** The number of milliseconds in each unit. */
