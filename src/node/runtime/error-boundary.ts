@@ -1,7 +1,11 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
 
-/** Receives the errors and process exits caused by code in one async context. */
+/**
+ * Receives the errors and process exits caused by code in one async context. The copies of this
+ * module in built files call these methods too, so their names must stay.
+ */
 interface ErrorBoundary {
+  /** Called with each error that the code doesn't catch. */
   take(error: unknown): void;
   /**
    * Called if the code terminates the process.
@@ -22,6 +26,17 @@ const STORAGE_KEY = Symbol.for('maelstate.owners');
  */
 const asyncHooks = (globalThis.process?.getBuiltinModule?.('node:async_hooks') ??
   {}) as typeof import('node:async_hooks') & { [STORAGE_KEY]?: AsyncLocalStorage<ErrorBoundary> };
+
+/** The numbers of the signals that terminate a process. */
+const FATAL_SIGNALS: Record<string, number> = {
+  SIGHUP: 1,
+  SIGINT: 2,
+  SIGQUIT: 3,
+  SIGABRT: 6,
+  SIGKILL: 9,
+  SIGTERM: 15,
+};
+
 let isProcessPatched = false;
 
 /**
@@ -78,18 +93,11 @@ function patchProcess(storage: AsyncLocalStorage<ErrorBoundary>): void {
     return kill.call(process, pid, signal);
   };
   process.emit = function (this: NodeJS.Process, ...args: [string, ...unknown[]]) {
-    const isError = args[0] === 'uncaughtException' || args[0] === 'unhandledRejection';
-    if (args[0] === 'exit') storage.getStore()?.onExit?.(args[1] as number);
-    return (isError && reportToErrorBoundary(args[1])) || Reflect.apply(emit, this, args);
+    const [event, value] = args;
+    if (event === 'exit') storage.getStore()?.onExit?.(value as number);
+    const isError = event === 'uncaughtException' || event === 'unhandledRejection';
+    // `true` tells Node.js that a listener has handled the error.
+    if (isError && reportToErrorBoundary(value)) return true;
+    return Reflect.apply(emit, this, args);
   } as typeof emit;
 }
-
-/** The numbers of the signals that terminate a process. */
-const FATAL_SIGNALS: Record<string, number> = {
-  SIGHUP: 1,
-  SIGINT: 2,
-  SIGQUIT: 3,
-  SIGABRT: 6,
-  SIGKILL: 9,
-  SIGTERM: 15,
-};

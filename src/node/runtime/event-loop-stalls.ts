@@ -60,11 +60,12 @@ export function describeStall(name: string, ms: number, stall: StallMeasurements
   if (stall.cpuMs < ms / 2) {
     return `${name} was unresponsive for ${seconds} because its process was not running. The process may have been suspended, or the host may be overloaded.`;
   }
-  const cause =
-    stall.gcMs > ms / 2
-      ? 'garbage collection. Check that the process has enough memory'
-      : stall.longest.ms > ms / 2
-        ? stall.longest.what
-        : 'other work in the process, such as large HTTP responses or application code';
-  return `${name} was unresponsive for ${seconds} because the event loop was blocked by ${cause}.`;
+  return `${name} was unresponsive for ${seconds} because the event loop was blocked by ${describeCause(ms, stall)}.`;
+}
+
+/** Names the work that took more than half of a stall. */
+function describeCause(ms: number, { gcMs, longest }: StallMeasurements): string {
+  if (gcMs > ms / 2) return 'garbage collection. Check that the process has enough memory';
+  if (longest.ms > ms / 2) return longest.what;
+  return 'other work in the process, such as large HTTP responses or application code';
 }

@@ -14,8 +14,10 @@ export const MAX_LINE_BYTES = 25_000_000;
  */
 export class LineFramer {
   readonly #onOversize: () => void;
+  /** The pieces of the incomplete line. */
   #pending: Buffer[] = [];
   #pendingBytes = 0;
+  /** Whether the rest of the current line is discarded, because the line is too long. */
   #skipping = false;
 
   /** @param onOversize Called once for each line that exceeds `MAX_LINE_BYTES`. */

@@ -36,9 +36,12 @@ export class NdjsonReader {
   /** Parsed values, and the index of the next one to return. */
   #values: unknown[] = [];
   #nextIndex = 0;
+  /** These two describe the lines being parsed. The parser runs synchronously within `#parseLines`. */
   #hasBadLines = false;
   #hasMarkedNumbers = false;
+  /** Whether no more values will be parsed. */
   #isInputClosed = false;
+  /** Whether the call to `onEnd` has been scheduled. */
   #hasEnded = false;
 
   /** @param report Called with a message for each ignored line and for read errors. */
@@ -67,13 +70,7 @@ export class NdjsonReader {
   /** Returns the next value, or `undefined` if none is available. */
   read(): unknown {
     if (this.#nextIndex < this.#values.length) return this.#values[this.#nextIndex++];
-    this.#values = [];
-    this.#nextIndex = 0;
-    if (!this.#isInputClosed) this.#input.resume();
-    else if (!this.#hasEnded) {
-      this.#hasEnded = true;
-      process.nextTick(() => this.onEnd());
-    }
+    this.#onAllRead();
     return undefined;
   }
 
@@ -117,6 +114,7 @@ export class NdjsonReader {
     });
   }
 
+  /** The parser's error doesn't have the whole line, so this parses each line again. */
   #reportBadLines(lines: string): void {
     this.#hasBadLines = false;
     for (const line of lines.split('\n')) {
@@ -146,7 +144,19 @@ export class NdjsonReader {
 
   #end(): void {
     this.#isInputClosed = true;
-    if (this.#nextIndex === this.#values.length) this.read();
+    if (this.#nextIndex === this.#values.length) this.#onAllRead();
+  }
+
+  /** Resumes the input, or reports its end. */
+  #onAllRead(): void {
+    this.#values = [];
+    this.#nextIndex = 0;
+    if (!this.#isInputClosed) {
+      this.#input.resume();
+    } else if (!this.#hasEnded) {
+      this.#hasEnded = true;
+      process.nextTick(() => this.onEnd());
+    }
   }
 }
 

@@ -1,10 +1,10 @@
 import type { Log } from '../../api/log.ts';
 import type { Body } from '../../wire/message.ts';
 
-/** Limits that keep the check cheap: messages checked per type, types tracked, and values visited per message. */
-const MAX_MESSAGES = 20;
+/** These limits keep the check cheap. */
+const MAX_MESSAGES_PER_TYPE = 20;
 const MAX_TYPES = 100;
-const MAX_VALUES = 100;
+const MAX_VALUES_PER_MESSAGE = 100;
 
 /**
  * The label that identifies the warning. It is a stored format, because a report reads it from saved
@@ -20,9 +20,9 @@ export function createCollectionCheck(log: Log): (body: Body) => void {
   const checkedByType = new Map<string, number>();
   return (body) => {
     const checked = checkedByType.get(body.type) ?? 0;
-    if (checked >= MAX_MESSAGES || checkedByType.size >= MAX_TYPES) return;
+    if (checked >= MAX_MESSAGES_PER_TYPE || checkedByType.size >= MAX_TYPES) return;
     const found = findCollection(body);
-    checkedByType.set(body.type, found ? MAX_MESSAGES : checked + 1);
+    checkedByType.set(body.type, found ? MAX_MESSAGES_PER_TYPE : checked + 1);
     if (!found) return;
     const fix = found.kind === 'Set' ? '[...set]' : 'Object.fromEntries(map)';
     log(
@@ -32,7 +32,7 @@ export function createCollectionCheck(log: Log): (body: Body) => void {
   };
 }
 
-/** Searches breadth first, and skips values that define their own JSON encoding. */
+/** Searches breadth first. It skips values that define their own JSON encoding, and all but the first item of an array. */
 function findCollection(body: Body): { kind: 'Set' | 'Map'; path: string } | undefined {
   const queue: [path: string, value: unknown][] = [['', body]];
   for (const [path, value] of queue) {
@@ -41,7 +41,7 @@ function findCollection(body: Body): { kind: 'Set' | 'Map'; path: string } | und
     if (value instanceof Set) return { kind: 'Set', path };
     if (value instanceof Map) return { kind: 'Map', path };
     const keys = Array.isArray(value) ? ['0'] : Object.keys(value);
-    for (const key of keys.slice(0, MAX_VALUES - queue.length)) {
+    for (const key of keys.slice(0, MAX_VALUES_PER_MESSAGE - queue.length)) {
       queue.push([`${path}/${key}`, (value as Record<string, unknown>)[key]]);
     }
   }
