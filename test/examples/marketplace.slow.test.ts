@@ -11,6 +11,7 @@ import { runs } from '../support/runs.ts';
 import type order from './marketplace/order.ts';
 import type shipment from './marketplace/shipment.ts';
 import type warehouse from './marketplace/warehouse.ts';
+import { waitUntil } from '../support/wait-until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const dataDir = mkdtempSync(join(tmpdir(), 'marketplace-'));
@@ -30,10 +31,12 @@ async function start(port: number): Promise<void> {
   app = spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
   let stderr = '';
   app.stderr?.setEncoding('utf8').on('data', (text) => (stderr += text));
-  while (!shutdown.signal.aborted && stderr.split(/ is (?:listening on|ready)/).length <= 3) {
-    if (app.exitCode !== null) throw new Error(stderr);
-    await delay(20);
-  }
+  await waitUntil(() => {
+    if (shutdown.signal.aborted || stderr.split(/ is (?:listening on|ready)/).length > 3)
+      return true;
+    if (app?.exitCode !== null) throw new Error(stderr);
+    return false;
+  }, 'the three services are ready');
 }
 
 const KILLS = runs(5, 50);

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { findFreePort } from '../support/free-port.ts';
+import { waitUntil } from '../support/wait-until.ts';
 
 /** Commands that send requests to a running service. */
 const CLIENT = /^(until )?curl |^npx maelstate (request|status|retry|plan|backup --out) ?/;
@@ -98,12 +98,10 @@ export class Session {
     const { process, result } = this.#spawn(`exec ${this.#rewrite(command)}`);
     this.#service = { command, process };
     const url = `http://127.0.0.1:${this.#port}/${command.includes(' run ') ? 'ready' : ''}`;
-    while ((process.exitCode ?? process.signalCode) === null) {
-      const response = await fetch(url).catch(() => undefined);
-      if (response?.ok) return { ...result, status: 0 };
-      await sleep(100);
-    }
-    return { ...result, status: null };
+    const hasExited = () => (process.exitCode ?? process.signalCode) !== null;
+    const responds = async () => (await fetch(url).catch(() => undefined))?.ok;
+    await waitUntil(async () => hasExited() || responds(), `${command} responds`);
+    return { ...result, status: hasExited() ? null : 0 };
   }
 
   #spawn(command: string): { process: ChildProcess; result: { output: string } } {

@@ -9,6 +9,7 @@ import { jsonPieces } from '../../../src/node/wire/json-slices.ts';
 import type { RecoveredData } from '../../../src/node/storage/store.ts';
 import type { Json } from '../../../src/node/wire/message.ts';
 import fc from '../../support/fast-check.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 /** Opens a store that appends consecutive numbers and can compact them into a snapshot. */
 function openNode(directory: string) {
@@ -84,7 +85,7 @@ describe('background log compaction', () => {
     }
     node.append();
     await node.idle();
-    while (!readFileSync(join(directory, 'n0', 'log')).includes('"upTo":4')) await delay(1);
+    await waitUntil(() => readFileSync(join(directory, 'n0', 'log')).includes('"upTo":4'));
     node.store.close();
     expect(recoverLastNumber(directory)).toBe(5);
   });

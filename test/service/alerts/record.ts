@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 const INTERVAL_MS = 15_000;
 
@@ -40,7 +41,7 @@ class RecordedNode {
 
   async waitUntilReady(): Promise<void> {
     const isReady = async () => (await fetch(`http://127.0.0.1:${this.port}/ready`)).ok;
-    while (!(await isReady().catch(() => false))) await delay(100);
+    await waitUntil(() => isReady().catch(() => false));
   }
 }
 
@@ -80,7 +81,7 @@ const scenarios: Record<string, (nodes: readonly RecordedNode[]) => Promise<unkn
       const body = JSON.stringify({ lock, owner: 'ann' });
       const url = `http://127.0.0.1:${node.port}/acquire`;
       const tryAcquire = async () => (await fetch(url, { method: 'POST', body })).ok;
-      while (!(await tryAcquire().catch(() => false))) await delay(100);
+      await waitUntil(() => tryAcquire().catch(() => false));
     };
     await acquireLock('early', n0);
     await n1.process?.end('SIGTERM');

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { describe } from '@jest/globals';
+import { waitUntil } from '../wait-until.ts';
 
 function isInstalled(): boolean {
   try {
@@ -65,11 +65,11 @@ export class NatsServer {
     this.#child = spawn('nats-server', [...baseArgs, ...this.#args, ...extraArgs], {
       stdio: 'ignore',
     });
-    while (!(await this.#isResponding())) {
-      if (this.#child.exitCode !== null)
-        throw new Error(`nats-server ${this.#args.join(' ')} exited during startup`);
-      await delay(20);
-    }
+    await waitUntil(async () => {
+      if (await this.#isResponding()) return true;
+      if (this.#child?.exitCode === null) return false;
+      throw new Error(`nats-server ${this.#args.join(' ')} exited during startup`);
+    }, 'nats-server responds');
   }
 
   async stop(): Promise<void> {

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
+import { waitUntil } from '../wait-until.ts';
 
 const lab = join(import.meta.dirname, '../../../bin/lab');
 
@@ -39,12 +39,9 @@ export class ServiceProcess {
   async waitForLog(text: string | RegExp): Promise<void> {
     const isLogged = () =>
       typeof text === 'string' ? this.stderr.includes(text) : text.test(this.stderr);
-    for (let attemptsLeft = 1000; !isLogged(); attemptsLeft--) {
-      if (attemptsLeft === 0 || this.child.exitCode !== null) {
-        throw new Error(`The node did not log "${text}". stderr:\n${this.stderr}`);
-      }
-      await delay(20);
-    }
+    // The error below also covers a timeout, because it includes stderr.
+    await waitUntil(() => isLogged() || this.child.exitCode !== null).catch(() => {});
+    if (!isLogged()) throw new Error(`The node did not log "${text}". stderr:\n${this.stderr}`);
   }
 
   /** Waits until the node is listening for HTTP requests, and returns its address. */

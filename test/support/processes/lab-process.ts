@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll } from '@jest/globals';
+import { waitUntil } from '../wait-until.ts';
 
 export const labBin = join(import.meta.dirname, '../../../bin/lab');
 export const echoBin = join(import.meta.dirname, '../../../bin/echo');
@@ -65,10 +65,10 @@ export function createLab(env?: NodeJS.ProcessEnv) {
   /** Runs a shell command, such as a command that `maelstate` suggested. */
   const runShell = (command: string, subfolder?: string): Promise<LabRun> =>
     launch('/bin/sh', ['-c', command], subfolder).end;
-  /** Waits up to 30 seconds for the run in `subfolder` to record its first operation. */
+  /** Waits for the run in `subfolder` to record its first operation. */
   const untilUnderWay = async (subfolder: string): Promise<void> => {
     const store = join(folder, subfolder, 'store');
-    for (let tries = 0; tries < 600 && !hasHistory(store); tries++) await sleep(50);
+    await waitUntil(() => hasHistory(store));
   };
   return { folder, start, run, runShell, untilUnderWay };
 }

@@ -10,6 +10,7 @@ import type order from '../../../examples/marketplace/order.ts';
 import type warehouse from '../../../examples/marketplace/warehouse.ts';
 import { describeOnNats, freePort, NatsServer } from '../../../support/nats/nats-server.ts';
 import { runs } from '../../../support/runs.ts';
+import { waitUntil } from '../../../support/wait-until.ts';
 
 const root = join(import.meta.dirname, '../../../..');
 const ids = ['n0', 'n1', 'n2'];
@@ -42,10 +43,10 @@ describeOnNats('three machines on three nodes', () => {
     nodes.set(id, node);
     let stderr = '';
     node.stderr.setEncoding('utf8').on('data', (text) => (stderr += text));
-    while (stderr.split(/ is (?:listening on|ready)/).length <= 3) {
+    await waitUntil(() => {
       if (node.exitCode !== null) throw new Error(stderr);
-      await delay(20);
-    }
+      return stderr.split(/ is (?:listening on|ready)/).length > 3;
+    }, 'the three services are ready');
   }
 
   test(`each order is delivered exactly once across ${KILLS} node kills`, async () => {
