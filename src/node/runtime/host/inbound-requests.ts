@@ -26,7 +26,7 @@ interface PendingRequest {
   since: number;
   /**
    * The machine's state after it handled the request. Unset before that, and after the request is
-   * reported as overdue.
+   * reported as overdue. Only a request with a state gets a warning or delays a shutdown.
    */
   state?: StateValue | undefined;
   onReply?: ReplyListener;

@@ -7,13 +7,13 @@ import type { Committer } from '../../storage/committer.ts';
  */
 export class NoDisk implements Pick<Committer, 'full' | 'onceWritable' | 'onceIdle' | 'write'> {
   readonly full = false;
-  readonly #defer: (callback: () => void) => void;
+  readonly #soon: (callback: () => void) => void;
   readonly #onSynced: (upTo: number) => void;
   #appendedCount = 0;
   #isSyncScheduled = false;
 
   constructor(soon: (callback: () => void) => void, onSynced: (upTo: number) => void) {
-    this.#defer = soon;
+    this.#soon = soon;
     this.#onSynced = onSynced;
   }
 
@@ -27,7 +27,7 @@ export class NoDisk implements Pick<Committer, 'full' | 'onceWritable' | 'onceId
     this.#appendedCount += request.records.length;
     if (this.#isSyncScheduled) return;
     this.#isSyncScheduled = true;
-    this.#defer(() => {
+    this.#soon(() => {
       this.#isSyncScheduled = false;
       this.#onSynced(this.#appendedCount);
     });
