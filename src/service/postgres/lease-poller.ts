@@ -1,17 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../../node/wire/usage-error.ts';
+import { Outage } from './outage.ts';
 import type { Peers } from './peers.ts';
 import type { Shard, ShardOptions } from './shard.ts';
 import type { DefinitionRegistry } from './shards/definitions.ts';
 import { getShare, listMembers, renewMembership } from './shards/membership.ts';
-import { type Lease, readLeases, RENEWALS_PER_LEASE } from './tables/lease.ts';
+import { readLeases, RENEWALS_PER_LEASE } from './tables/lease.ts';
 
 /** How often the leases are read. */
 export const LEASE_POLL_MS = 100;
 
 export interface LeasePollerOptions extends Pick<
   ShardOptions,
-  'tables' | 'leaseMs' | 'log' | 'isShuttingDown'
+  'tables' | 'leaseMs' | 'isShuttingDown'
 > {
   /** These two are absent if the machine has no shards. */
   shardCount: number | undefined;
@@ -27,16 +28,14 @@ export interface LeasePollerOptions extends Pick<
 export class LeasePoller {
   /** The other processes that can run shards. */
   members: string[] = [];
-  /** Why this process cannot read or take a lease, if it cannot. */
-  problem: string | undefined;
+  readonly outage = new Outage();
   /** Whether this process is releasing the shards that exceed its share. */
   isHandingOver = false;
   readonly #options: LeasePollerOptions;
   readonly #shards: readonly Shard[];
   readonly #peers: Peers;
   #renewedAt = -Infinity;
-  #gracePeriodEnd = -Infinity;
-  #loggedProblem: string | undefined;
+  /** An error that retrying can't fix. It ends `run`. */
   #fatalError: Error | undefined;
   #isStopped = false;
 
@@ -50,9 +49,10 @@ export class LeasePoller {
    * Polls until `stop` is called.
    *
    * @param onReady called whenever this process can serve requests
+   * @param onPolled called after each poll, even if it failed
    * @throws UsageError if a newer release has changed the stored data, or another process has enabled shards
    */
-  async run(onReady: () => void): Promise<void> {
+  async run(onReady: () => void, onPolled: () => void): Promise<void> {
     while (!this.#isStopped) {
       await this.#poll(onReady).catch((error: Error) => {
         this.#recordFailure(error);
@@ -60,7 +60,7 @@ export class LeasePoller {
         for (const shard of this.#shards) shard.follow({ ...shard.state, owner: '' });
       });
       if (this.#fatalError) throw this.#fatalError;
-      this.#logProblem();
+      onPolled();
       if (!this.#isStopped) await delay(LEASE_POLL_MS);
     }
   }
@@ -80,7 +80,11 @@ export class LeasePoller {
     await this.#rebalance(onReady);
   }
 
-  /** Until this process's row has expired, the other processes leave it a share of the shards. */
+  /**
+   * Renews this process's membership when that is due, so the other processes leave it a share of the
+   * shards. During a shutdown, every poll sets the row to expire now. The other processes then take
+   * that share, but still count this process's permits.
+   */
   async #renewMembership(): Promise<void> {
     const { tables, leaseMs, definitions } = this.#options;
     const dueAt = this.#renewedAt + leaseMs / RENEWALS_PER_LEASE;
@@ -104,7 +108,7 @@ export class LeasePoller {
     const { toRelease, toAcquire } = this.#planMoves();
     if (toRelease.length > 0 && !this.isHandingOver) void this.#handOver(toRelease);
     // With a lease to take, only a successful write shows that the database has recovered.
-    if (toAcquire.length === 0) this.problem = undefined;
+    if (toAcquire.length === 0) this.outage.end();
     if (this.#shards.some(({ ownerId }) => ownerId !== '')) onReady();
     for (const shard of toAcquire) await this.#acquire(shard, onReady);
   }
@@ -125,50 +129,31 @@ export class LeasePoller {
 
   async #handOver(shards: readonly Shard[]): Promise<void> {
     this.isHandingOver = true;
-    await Promise.all(shards.map((shard) => shard.release().then(() => shard.running)));
+    await Promise.all(
+      shards.map(async (shard) => {
+        await shard.release(); // Stops the actors.
+        await shard.running; // Resolves after the last commit, when the lease is free.
+      }),
+    );
     this.isHandingOver = false;
   }
 
   async #acquire(shard: Shard, onReady: () => void): Promise<void> {
     const { lease, state } = shard;
     const hasOtherHolder = state.holder !== '' && state.holder !== this.#options.tables.processId;
-    if (hasOtherHolder) {
-      if (this.problem !== undefined) await this.#startGracePeriod(lease);
-      if (performance.now() < this.#gracePeriodEnd) return;
-    }
+    if (hasOtherHolder && (await this.outage.mustWaitForHolder(lease))) return;
     const takeover = await lease.acquire();
     if (!takeover) return;
     if (!this.#mayAcquire) return lease.release(); // A shutdown started during the statement.
     const onOwned = () => {
-      this.problem = undefined;
+      this.outage.end();
       onReady();
     };
     shard.run(takeover, onOwned, (error) => this.#recordFailure(error));
   }
 
-  /**
-   * After a database outage, gives the holders of expired leases time to renew them, so that their
-   * promises continue.
-   *
-   * @throws DatabaseError if the outage isn't over
-   */
-  async #startGracePeriod(lease: Lease): Promise<void> {
-    await lease.probe(); // A server that can be read may still reject writes.
-    const gracePeriodMs = lease.durationMs / 2;
-    this.#gracePeriodEnd = performance.now() + gracePeriodMs;
-    this.problem = undefined;
-  }
-
   #recordFailure(error: Error): void {
     if (error instanceof UsageError) this.#fatalError = error;
-    else this.problem = error.message;
-  }
-
-  #logProblem(): void {
-    const problem = this.#shards.find((shard) => shard.problem !== undefined)?.problem;
-    if (problem === this.#loggedProblem) return;
-    this.#loggedProblem = problem;
-    if (problem === undefined) this.#options.log('PostgreSQL is available again');
-    else this.#options.log(`${problem} (retrying)`, 'warning');
+    else this.outage.start(error.message);
   }
 }
