@@ -16,8 +16,11 @@ import { listRowBatches, type RowBatch } from './row-batches.ts';
 
 /** How each table's columns after `machine` are read from a row as JSON. */
 const COLUMNS: Record<RowBatch['table'], string> = {
+  // `id`, `status`, `value`, `context`, `changed_at`, and `data`.
   actors: 'item->>0, item->>1, item->2, item->3, to_timestamp((item->>4)::float8 / 1000), item->>5',
+  // `key` and `data`.
   entries: 'item->>0, item->>1',
+  // `key`, `id`, `data`, and `created_at`.
   // Backups record only the order of keys, newest first, so their retention period starts again.
   // Each key is dated one microsecond before the previous key, which preserves that order.
   idempotency_keys:

@@ -38,7 +38,10 @@ export const toQueueRows = (ids: Iterable<[id: string, markedAt?: number | null]
     }),
   );
 
-/** Returns an INSERT statement that ends in its FROM clause. `$1` is the machine, and `rows` is a placeholder. */
+/**
+ * Returns an INSERT statement that ends in its FROM clause. `$1` is the machine, and `rows` is a
+ * placeholder. `created_at` is NULL, so the retention period of keys doesn't apply to the queue.
+ */
 export const buildEnqueue = (schema: string, rows: string) =>
   `INSERT INTO ${schema}.idempotency_keys
    SELECT $1 || '${getQueueName('')}', item->>0, item->>1, item->>2, NULL, (item->>3)::float8

@@ -12,6 +12,7 @@ import type { Tables } from './schema.ts';
  * higher tokens, so they read such a row as overdue. A row that is too early is harmless.
  */
 
+/** Rows per statement. */
 const PAGE_SIZE = 500;
 
 /** Returns when a stored actor must run, or `WAKE_ON_TAKEOVER` if every new owner must run it once. */
@@ -51,6 +52,7 @@ export async function addWakeups({ database, schema, leaseName }: Tables, page: 
     return time === undefined ? [] : [toWakeupRow(id, time)];
   });
   if (rows.length === 0) return;
+  // The columns are `machine`, and then `id`, `wake_at`, and `original_id` from a row.
   await database.scan(
     `INSERT INTO ${schema}.wakeups AS stored
      SELECT $1::text, item->>0, (item->>1)::float8, item->>2 FROM jsonb_array_elements($2) AS item

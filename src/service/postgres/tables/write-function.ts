@@ -71,7 +71,8 @@ END $dry_run$`;
  * any row, so a repeated request changes nothing. `p_lease` equals `p_machine` unless the machine has
  * shards, which keep no keys in `entries`, and order their history by time instead of by `seq`.
  *
- * Each `item` is an array with these positions:
+ * The INSERT statements follow the column order in `schema.ts` and `additions.ts`. Each `item` is an
+ * array with these positions:
  *
  * - `keys`: 0 key, 1 actor ID, 2 data, 3 key in `entries`, 4 whether the key may exist, and 5 its key
  *   in the other generation, if `entries` must be checked too
