@@ -20,7 +20,7 @@ const types = { getTypeParser: (oid: number) => PARSERS.get(oid) ?? String };
 export async function queryRows<Row>(connection: PostgresConnection, text: string): Promise<Row[]> {
   // An application's wrapper around `pg` only has to accept a string.
   const query = 'getTypeParser' in connection ? { text, types } : text;
-  // For several statements, the driver returns an array of results.
-  const results = [await connection.query(query as string)].flat();
-  return results.at(-1)?.rows as Row[];
+  // The cast is needed because `PostgresConnection` declares only what every connection accepts.
+  const result = await connection.query(query as string);
+  return [result].flat().at(-1)?.rows as Row[]; // Several statements return an array of results.
 }

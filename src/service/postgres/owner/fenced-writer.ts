@@ -10,7 +10,7 @@ const SETTLE_RETRY_MS = 50;
 export const createTakeoverError = () =>
   createNotOwnerError('Another process took over the actors');
 
-/** A write seems to have failed because of its own rows, so the other writes of its batch can succeed. */
+/** A write's rows seem to have caused its failure, so the other writes of its batch can succeed. */
 export class RowError extends Error {
   declare readonly cause: Error;
 

@@ -27,6 +27,7 @@ export const isRunningSql = (leaseMs: number) =>
  */
 export async function renewMembership(tables: Tables, leaseMs: number): Promise<void> {
   const { database, schema, machine, processId } = tables;
+  // Only a process's row is named after its `owner`, so the DELETE never removes the row of a shard.
   await database.control(
     `INSERT INTO ${schema}.machines (machine, owner, lease_until) VALUES ($1 || $2, $2, ${getLeaseEnd(leaseMs)})
      ON CONFLICT (machine) DO UPDATE SET lease_until = excluded.lease_until;
@@ -43,7 +44,7 @@ export async function endMembership(tables: Tables): Promise<void> {
   ]);
 }
 
-/** Returns the other processes that can run shards. A row that has expired has no `owner`. */
+/** Returns the other processes that can run shards. `LeaseState.owner` is empty if a row has expired. */
 export function listMembers({ machine, processId }: Tables, leases: Map<string, LeaseState>) {
   return [...leases].flatMap(([name, { owner }]) =>
     owner !== processId && name === getShardPrefix(machine) + owner ? [owner] : [],

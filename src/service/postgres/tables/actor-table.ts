@@ -17,7 +17,7 @@ const PAGE_TIMEOUT_MS = 8000;
 
 export type ActorPage = [id: string, actor: PersistedActor][];
 
-/** Reads actors by ID. Returns the ID, the actor, and the size in bytes of each one that exists. */
+/** Reads actors by ID. For each actor that exists, returns its ID, its record, and its size in bytes. */
 export async function readActors({ database, schema, machine }: Tables, ids: readonly string[]) {
   const rows = await database.read<{ data: string }>(
     `SELECT data FROM ${schema}.actors WHERE machine = $1 AND id = ANY ($2)`,

@@ -46,7 +46,7 @@ function mayBeStuck(tables: Tables, bind: Bind): string {
   return `id IN (SELECT id FROM ${running})`;
 }
 
-/** A stored value can lack levels that a later version of the machine added, so a missing or empty level matches. */
+/** A missing or empty level matches, because a later version of the machine may have added it. */
 function mayBeInState({ path, choices }: TaggedState, bind: Bind): string {
   const conditions = choices.map(
     (depth) =>
