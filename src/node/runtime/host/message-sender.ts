@@ -64,7 +64,7 @@ export class MessageSender {
   #sendReply(message: Message, inReplyTo: number): void {
     const { inboundRequests, outboundRequests, hasSidecar, getInspection } = this.#node;
     const { src, dest, body } = message;
-    // Every reply is recorded, wherever it goes, or the host would report its request as unanswered.
+    // Every reply is recorded, wherever it goes, or the host would warn that the request got no reply.
     const wentToListener = inboundRequests.recordReply(dest, inReplyTo, body);
     if (dest === src && hasSidecar()) {
       const wentToSidecar = outboundRequests.settle(dest, body);

@@ -75,7 +75,7 @@ export class FencedWriter {
       const rejection = await this.#lease.findRejection(this.seq, clock, changes);
       if (rejection) return new RowError(rejection);
     }
-    // The severity marks the error as one that the server reported.
+    // The severity marks the error as reported by the server.
     const error = new DatabaseError({ code, message, severity: 'ERROR' }, true);
     const isAboutRows = stage === 'rows' && (error.isRowRejected || code === LOCK_TIMEOUT);
     return isAboutRows ? new RowError(error) : error;
