@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, type ExecFileException } from 'node:child_process';
 import { promisify } from 'node:util';
 import { connect } from 'maelstate/client';
 import { assign, fromPromise, setup } from 'xstate';
@@ -18,7 +18,21 @@ function getClients() {
   return application.clients;
 }
 
-const runChild = (signal?: AbortSignal) => promisify(execFile)('sleep', ['0.3'], { signal });
+let sigterm: Promise<unknown> | undefined;
+
+/**
+ * If a process group gets SIGTERM, Node.js can report a child's exit before its own signal. The
+ * service can't blame that failure on the shutdown, so it is reported right after the signal instead.
+ */
+async function runChild(signal?: AbortSignal): Promise<void> {
+  sigterm ??= new Promise((resolve) => process.once('SIGTERM', resolve));
+  try {
+    await promisify(execFile)('sleep', ['0.3'], { signal });
+  } catch (error) {
+    if ((error as ExecFileException).signal === 'SIGTERM') await sigterm;
+    throw error;
+  }
+}
 
 /** Starts a job that has only a timer, and waits for it. */
 const delegate = (client: 'own' | 'other') =>
@@ -49,7 +63,7 @@ export function createJob(id: string) {
     actors: {
       own: delegate('own'),
       other: delegate('other'),
-      child: fromPromise(({ signal }) => runChild(signal).then(() => {})),
+      child: fromPromise(({ signal }) => runChild(signal)),
       declined: fromPromise(async ({ signal }) => {
         await runChild(signal);
         throw new Error('declined');
