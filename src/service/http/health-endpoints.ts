@@ -1,7 +1,7 @@
 import { ReadableStream } from 'node:stream/web';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
-import type { Backup } from '../backup.ts';
-import { toPagedBody } from '../backup-pages.ts';
+import type { Backup } from '../backup/backup.ts';
+import { toPagedBody } from '../backup/backup-pages.ts';
 import { encodeInChunks } from '../../node/wire/json-slices.ts';
 import type { NodeReport } from '../nats/node-report.ts';
 import { json } from './responses.ts';

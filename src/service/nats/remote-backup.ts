@@ -4,7 +4,7 @@ import { MessageChunker } from '../../transport/nats/message-chunker.ts';
 import { parseJson } from '../../node/wire/exact-json.ts';
 import { encodeInChunks } from '../../node/wire/json-slices.ts';
 import type { EndpointId, Json } from '../../node/wire/message.ts';
-import type { Backup } from '../backup.ts';
+import type { Backup } from '../backup/backup.ts';
 import { requestNodeReports } from './node-report.ts';
 
 /** How long to wait for each chunk. The leader encodes all data before it sends the first chunk. */

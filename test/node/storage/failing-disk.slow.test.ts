@@ -19,7 +19,8 @@ jest.unstable_mockModule('node:fs', () => mockedFs);
 // Skip the slow `flock` subprocess, because no other process uses these directories.
 jest.unstable_mockModule('node:child_process', () => ({ spawnSync: () => ({ status: 0 }) }));
 const { FileStore } = await import('../../../src/node/storage/file-store.ts');
-const { hasStarted, restoreBackup, writeBackup } = await import('../../../src/service/backup.ts');
+const { hasStarted, restoreBackup, writeBackup } =
+  await import('../../../src/service/backup/backup.ts');
 const { UsageError } = await import('../../../src/node/wire/usage-error.ts');
 
 /** Opens a store whose records are consecutive numbers. `last` is the highest number recovered. */

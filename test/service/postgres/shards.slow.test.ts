@@ -6,7 +6,7 @@ import { expect, test } from '@jest/globals';
 import { connect } from 'maelstate/client';
 import { assign, createMachine, fromPromise } from 'xstate';
 import { eventually } from '../../support/wait-until.ts';
-import { type Backup, writeBackup } from '../../../src/service/backup.ts';
+import { type Backup, writeBackup } from '../../../src/service/backup/backup.ts';
 import { getShardIndex, toShardIndexSql } from '../../../src/service/postgres/shards/layout.ts';
 import { getShare } from '../../../src/service/postgres/shards/membership.ts';
 import { toRowKey } from '../../../src/service/actors/row-key.ts';

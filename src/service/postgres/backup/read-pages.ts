@@ -1,4 +1,4 @@
-import type { BackupPage } from '../../backup-pages.ts';
+import type { BackupPage } from '../../backup/backup-pages.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
 import { getDataPrefix, getKeyGenerations, KEY_MAPS, KEYS_PER_GENERATION } from '../tables/rows.ts';

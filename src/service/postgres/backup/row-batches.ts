@@ -1,6 +1,11 @@
 import type { ActorStorage } from '../../actors/actor-storage.ts';
 import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
-import { type BackupPages, PAGED_MAPS, type PagedMap, parsePage } from '../../backup-pages.ts';
+import {
+  type BackupPages,
+  PAGED_MAPS,
+  type PagedMap,
+  parsePage,
+} from '../../backup/backup-pages.ts';
 import {
   ERASED_KEYS,
   KEYS_PER_GENERATION,

@@ -11,8 +11,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { NodeDefinition, NodeProgram } from '../node/api/define-node.ts';
-import { FileBytes } from '../node/storage/file-bytes.ts';
+import type { NodeDefinition, NodeProgram } from '../../node/api/define-node.ts';
+import { FileBytes } from '../../node/storage/file-bytes.ts';
 import {
   getNodeDirectory,
   getLogPath,
@@ -21,7 +21,7 @@ import {
   writeFileAtomically,
   ensureDirectory,
   syncParentDirectories,
-} from '../node/storage/files.ts';
+} from '../../node/storage/files.ts';
 import {
   type LogContents,
   encodeBatch,
@@ -32,16 +32,16 @@ import {
   readHeader,
   readLog,
   STORAGE_FORMAT,
-} from '../node/storage/format.ts';
+} from '../../node/storage/format.ts';
 import {
   addToFrameHeader,
   getFrameEnd,
   PAYLOAD_OFFSET,
   startFrameHeader,
-} from '../node/storage/frames.ts';
-import { lockDirectory } from '../node/storage/lock.ts';
-import { UsageError } from '../node/wire/usage-error.ts';
-import type { EndpointId, Json } from '../node/wire/message.ts';
+} from '../../node/storage/frames.ts';
+import { lockDirectory } from '../../node/storage/lock.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
+import type { EndpointId, Json } from '../../node/wire/message.ts';
 import { type BackupPages, decodePages, encodePages } from './backup-pages.ts';
 
 /** A complete copy of a service's data, taken from the leader. */

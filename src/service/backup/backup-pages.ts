@@ -1,6 +1,6 @@
 import { ReadableStream } from 'node:stream/web';
-import type { Json } from '../node/wire/json-value.ts';
-import { UsageError } from '../node/wire/usage-error.ts';
+import type { Json } from '../../node/wire/json-value.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
 
 /*
  * A backup of actors can exceed memory, so the maps that can be large come last in its JSON, with
