@@ -2,7 +2,7 @@ import type { EndpointId } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { isPlainObject } from '../actors/values/properties.ts';
 import { hasData, readBackup } from './backup.ts';
-import type { StoredService } from '../data-directories.ts';
+import type { StoredService } from '../replica/data-directories.ts';
 
 /**
  * Resolves the `restore` option of `serve({ a, b })`. A single path applies to every service.

@@ -4,7 +4,7 @@ import type { Log } from '../../node/api/log.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { now } from '../../node/runtime/process-environment.ts';
 import type { ActorProgram } from '../actors/actor-storage.ts';
-import { createStoppedError, type ServiceBackend, type ServiceContext } from '../run-service.ts';
+import { createStoppedError, type ServiceBackend, type ServiceContext } from '../run-lifecycle.ts';
 import type { Relations } from '../start-options.ts';
 import { startBackup } from './backup/backup.ts';
 import { restoreToPostgres } from './backup/restore.ts';
@@ -33,7 +33,7 @@ interface BackendSetup extends Pick<Relations, 'related'> {
   log: Log;
 }
 
-/** Creates the steps that `runService` calls: first `connect`, then `start`, and finally `stop`. */
+/** Creates the steps that `runLifecycle` calls: first `connect`, then `start`, and finally `stop`. */
 export function createPostgresBackend(
   setup: BackendSetup,
   context: ServiceContext,

@@ -2,7 +2,7 @@ import http from 'node:http';
 import https from 'node:https';
 import type { Backup } from '../../../service/backup/backup.ts';
 import { decodePages } from '../../../service/backup/backup-pages.ts';
-import { SERVICE_PORT } from '../../../service/service-port.ts';
+import { SERVICE_PORT } from '../../../service/client/service-port.ts';
 import { parseJson } from '../../../node/wire/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';

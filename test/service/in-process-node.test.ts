@@ -1,6 +1,6 @@
 import { EventEmitter, once } from 'node:events';
 import { expect, it } from '@jest/globals';
-import { serveNode } from '../../src/service/serve-node.ts';
+import { createInProcessNode } from '../../src/service/replica/in-process-node.ts';
 import type { Body } from '../../src/node/wire/message.ts';
 import { createLinKvProgram } from '../support/raft/raft-test.ts';
 
@@ -8,7 +8,7 @@ it('a stopping node answers requests in flight and rejects new requests', async 
   const sent: Body[] = [];
   const replies = new EventEmitter();
   const start = new EventTarget();
-  const node = serveNode(createLinKvProgram(), {
+  const node = createInProcessNode(createLinKvProgram(), {
     nodeId: 'n0',
     nodeIds: ['n0'],
     log: () => {},
@@ -40,7 +40,7 @@ it('a stopping node answers requests in flight and rejects new requests', async 
 it('a node stops without logging a warning about requests that are waiting for a leader', async () => {
   const logs: string[] = [];
   const start = new EventTarget();
-  const node = serveNode(createLinKvProgram(), {
+  const node = createInProcessNode(createLinKvProgram(), {
     nodeId: 'n0',
     nodeIds: ['n0', 'n1', 'n2'],
     log: (text) => logs.push(text),

@@ -7,16 +7,17 @@ import type { EndpointId } from '../node/wire/message.ts';
 import type { ActorProgram } from './actors/actor-storage.ts';
 import { isPlainObject } from './actors/values/properties.ts';
 import { restoreBackup, type RestoreSource } from './backup/backup.ts';
-import { checkNoDataInSubdirectory } from './data-directories.ts';
+import { checkNoDataInSubdirectory } from './replica/data-directories.ts';
 import { POSTGRES_OPTION_NAMES } from './postgres/options.ts';
 import { startPostgresService } from './postgres/start-postgres.ts';
-import type { RunningService } from './run-service.ts';
-import { startService } from './start-node.ts';
+import type { RunningService } from './run-lifecycle.ts';
+import { startReplica } from './replica/start-replica.ts';
 import type { HttpServerOptions } from '../transport/http/listen.ts';
 import type { Relations, ServiceStartOptions } from './start-options.ts';
 
 /**
- * Validates the options, restores a backup if one is specified, and starts a node.
+ * Validates the options, restores a backup if one is specified, and starts a replica or the
+ * PostgreSQL back end. Both `serve()` and `maelstate run` call this function.
  *
  * @param program The program created from `definition`.
  * @param formatOption Returns an option's name as the user wrote it, such as `--data-dir` for
@@ -24,7 +25,7 @@ import type { Relations, ServiceStartOptions } from './start-options.ts';
  * @throws UsageError if the options are inconsistent or the backup can't be read.
  * @throws Error if the HTTP server can't listen on the port.
  */
-export async function start(
+export async function startBackend(
   definition: NodeDefinition,
   program: ConfiguredNode,
   options: ServiceStartOptions & Relations & { log: Log },
@@ -67,7 +68,7 @@ export async function start(
     restoreOnce(backup, dataDir, id, { log, option: formatOption('restore') });
   }
   if (dataDir) checkNoDataInSubdirectory(program.name, dataDir, id);
-  return startService(definition, program, { ...options, id, nodes, cluster, related });
+  return startReplica(definition, program, { ...options, id, nodes, cluster, related });
 }
 
 /** Validates the cluster options. Returns an error message, or `undefined` if they are valid. */

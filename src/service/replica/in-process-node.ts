@@ -1,14 +1,14 @@
 import type { AnyMachineSnapshot } from 'xstate';
-import type { NodeProgram } from '../node/api/define-node.ts';
-import { encodeServiceMessage } from '../node/runtime/encode.ts';
-import type { Log } from '../node/api/log.ts';
-import { NodeHost } from '../node/runtime/host/node-host.ts';
-import { generateNodeSeed, now, wallClock } from '../node/runtime/process-environment.ts';
-import type { NodeExtensions } from '../node/runtime/run-node.ts';
-import { parseJson } from '../node/wire/exact-json.ts';
-import type { EndpointId, Message } from '../node/wire/message.ts';
+import type { NodeProgram } from '../../node/api/define-node.ts';
+import { encodeServiceMessage } from '../../node/runtime/encode.ts';
+import type { Log } from '../../node/api/log.ts';
+import { NodeHost } from '../../node/runtime/host/node-host.ts';
+import { generateNodeSeed, now, wallClock } from '../../node/runtime/process-environment.ts';
+import type { NodeExtensions } from '../../node/runtime/run-node.ts';
+import { parseJson } from '../../node/wire/exact-json.ts';
+import type { EndpointId, Message } from '../../node/wire/message.ts';
 import { getHeapStatistics } from 'node:v8';
-import type { Memory } from '../node/api/events.ts';
+import type { Memory } from '../../node/api/events.ts';
 
 /** Maximum number of messages queued while the disk can't keep up. */
 const MAX_QUEUED_MESSAGES = 10_000;
@@ -16,8 +16,8 @@ const MAX_QUEUED_MESSAGES = 10_000;
 /** Source ID of the synthetic `init` message, which replaces the one that Maelstrom would send. */
 const INIT_SENDER = 'init';
 
-/** The configuration and transport callbacks for `serveNode`. */
-export interface ServeNodeOptions extends NodeExtensions {
+/** The configuration and transport callbacks for `createInProcessNode`. */
+export interface InProcessNodeOptions extends NodeExtensions {
   nodeId: EndpointId;
   nodeIds: EndpointId[];
   log: Log;
@@ -37,7 +37,7 @@ export interface ServeNodeOptions extends NodeExtensions {
 }
 
 /** A handle to a running node. */
-export interface ServedNode {
+export interface InProcessNode {
   /** Delivers a parsed message to the node. */
   receive(message: unknown): void;
   /** Registers a callback for the reply to a request. Call it before `receive`. */
@@ -54,7 +54,10 @@ export interface ServedNode {
  * Starts a node that receives messages from the caller instead of stdin. While the disk can't keep
  * up, incoming messages are queued. If the queue is full, they are dropped and counted.
  */
-export function serveNode(program: NodeProgram, options: ServeNodeOptions): ServedNode {
+export function createInProcessNode(
+  program: NodeProgram,
+  options: InProcessNodeOptions,
+): InProcessNode {
   const { nodeId, nodeIds, log, send, inspect, createStore, onStart, onEnd } = options;
   let queue: unknown[] = [];
   let droppedCount = 0;

@@ -8,7 +8,7 @@ import keeper from './actors/store/actors.ts';
  * Returns the node definition for a machine, service, or module, or `undefined` if the value is
  * none of these.
  */
-export function toServedNode(
+export function toServiceDefinition(
   source: object,
   name: string,
   registry?: ServiceRegistry,

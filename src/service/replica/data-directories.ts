@@ -1,8 +1,8 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { getNodeDirectory, getLogPath } from '../node/storage/files.ts';
-import type { EndpointId } from '../node/wire/message.ts';
-import { UsageError } from '../node/wire/usage-error.ts';
+import { getNodeDirectory, getLogPath } from '../../node/storage/files.ts';
+import type { EndpointId } from '../../node/wire/message.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
 
 /** A service whose data directory is being chosen. */
 export interface StoredService {

@@ -48,7 +48,7 @@ export interface ServiceBackend
   getMetrics(): Promise<readonly Metric[]>;
 }
 
-/** What `runService` provides to a back end. */
+/** What `runLifecycle` provides to a back end. */
 export interface ServiceContext {
   send(event: LifecycleEvent): void;
   hasStopped(): boolean;
@@ -66,7 +66,7 @@ export const createStoppedError = () =>
  *
  * @throws Error if the HTTP server can't listen on the port.
  */
-export async function runService(
+export async function runLifecycle(
   program: NodeProgram,
   options: HttpServerOptions & { id: string; actors: string | undefined; log: Log },
   createBackend: (context: ServiceContext) => ServiceBackend,

@@ -1,24 +1,24 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { NodeDefinition } from '../node/api/define-node.ts';
-import type { Log } from '../node/api/log.ts';
-import { RpcError } from '../node/api/rpc-error.ts';
-import type { ConfiguredNode } from '../node/runtime/options/command-line.ts';
-import { loadNodeExtensions } from '../node/runtime/options/run-command-line.ts';
-import { getNodeDirectory } from '../node/storage/files.ts';
-import { waitUntilUnlocked } from '../node/storage/lock.ts';
-import type { Body, Message } from '../node/wire/message.ts';
-import { UsageError } from '../node/wire/usage-error.ts';
-import { NatsTransport } from '../transport/nats/nats-transport.ts';
-import { NodeLock } from '../transport/nats/node-lock.ts';
-import { subscribeNode } from '../transport/nats/subscribe-node.ts';
-import { type Backup, hasStarted } from './backup/backup.ts';
-import { checkInitialMembers } from './nats/check-bootstrap.ts';
-import { logClusterEvents } from './nats/log-cluster-events.ts';
-import { type NodeReport, serveNodeReports } from './nats/node-report.ts';
-import { serveBackups } from './nats/remote-backup.ts';
-import { createStoppedError, type RunningService, runService } from './run-service.ts';
-import { type ServedNode, serveNode } from './serve-node.ts';
-import type { ResolvedStartOptions } from './start-options.ts';
+import type { NodeDefinition } from '../../node/api/define-node.ts';
+import type { Log } from '../../node/api/log.ts';
+import { RpcError } from '../../node/api/rpc-error.ts';
+import type { ConfiguredNode } from '../../node/runtime/options/command-line.ts';
+import { loadNodeExtensions } from '../../node/runtime/options/run-command-line.ts';
+import { getNodeDirectory } from '../../node/storage/files.ts';
+import { waitUntilUnlocked } from '../../node/storage/lock.ts';
+import type { Body, Message } from '../../node/wire/message.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
+import { NatsTransport } from '../../transport/nats/nats-transport.ts';
+import { NodeLock } from '../../transport/nats/node-lock.ts';
+import { subscribeNode } from '../../transport/nats/subscribe-node.ts';
+import { type Backup, hasStarted } from '../backup/backup.ts';
+import { checkInitialMembers } from '../nats/check-bootstrap.ts';
+import { logClusterEvents } from '../nats/log-cluster-events.ts';
+import { type NodeReport, serveNodeReports } from '../nats/node-report.ts';
+import { serveBackups } from '../nats/remote-backup.ts';
+import { createStoppedError, type RunningService, runLifecycle } from '../run-lifecycle.ts';
+import { type InProcessNode, createInProcessNode } from './in-process-node.ts';
+import type { ResolvedStartOptions } from '../start-options.ts';
 
 /** Delay between attempts to connect to NATS. */
 const RETRY_MS = 500;
@@ -29,7 +29,7 @@ const RETRY_MS = 500;
  * @param program The program created from `definition`.
  * @throws Error if the HTTP server can't listen on the port.
  */
-export async function startService(
+export async function startReplica(
   definition: NodeDefinition,
   program: ConfiguredNode,
   options: ResolvedStartOptions & { log: Log },
@@ -41,11 +41,11 @@ export async function startService(
   const specs = Object.entries(program.protocol.specs);
   /** Types of one-way messages, which get no reply even if they have a `msg_id`. */
   const oneWayTypes = new Set(specs.filter(([, spec]) => !('reply' in spec)).map(([type]) => type));
-  let node: ServedNode | undefined;
+  let node: InProcessNode | undefined;
   let wire: NatsTransport | undefined;
   let nodeLock: NodeLock | undefined;
 
-  return runService(program, { ...options, actors }, (context) => {
+  return runLifecycle(program, { ...options, actors }, (context) => {
     const { send, hasStopped, isShuttingDown, report, requestMetrics, processMetrics } = context;
     const deliver = (message: unknown, onReply?: (reply: Body) => void) => {
       if (!node) throw new RpcError('temporarily-unavailable', 'This node is still starting');
@@ -102,7 +102,7 @@ export async function startService(
       start() {
         wire?.open();
         if (node) return;
-        node = serveNode(program, {
+        node = createInProcessNode(program, {
           ...extras,
           ...(createStore && {
             createStore: (storeLog) => processMetrics.instrumentStore(createStore(storeLog)),
