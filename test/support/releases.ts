@@ -20,7 +20,10 @@ export const earlierReleases = COMMITS.map((commit) => ({
   directory: resolve(RELEASES ?? '', commit),
 })).filter(({ directory }) => RELEASES && existsSync(join(directory, 'dist')));
 
-/** Returns the directory of a release, or an empty string if the release isn't built. */
+/**
+ * Returns the directory of a release, or an empty string if the release isn't built. Pass a string
+ * literal, because `.ci/build-releases` searches the tests for these calls.
+ */
 export const findRelease = (commit: string) =>
   earlierReleases.find((release) => release.commit === commit)?.directory ?? '';
 
