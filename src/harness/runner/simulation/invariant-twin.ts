@@ -1,0 +1,108 @@
+// An invariant is one function for all nodes, so it belongs to one instance of the module. If each
+// node has its own instance, `instanceof` fails for the nodes' classes, their symbols differ, and a
+// ghost variable, which actions write only for the invariant to read, stays empty.
+//
+// The isolated run therefore gets a twin: a silent run of the same seed, in which the nodes and the
+// invariants share one instance. Sharing can change what the nodes do, so the twin's result counts
+// only when both runs have the same node views at the same time. Messages can't be compared instead,
+// because a shared message counter changes them harmlessly, and equal messages don't imply equal
+// views.
+import { inspect } from 'node:util';
+import type { NodeProgram } from '../../../node/api/define-node.ts';
+import type { HostMode } from '../../cluster/hosts/machine-host.ts';
+import type { InvariantCheck } from '../../cluster/simulated-node/invariant-monitor.ts';
+import { areRecordingsEqual } from '../../cluster/simulated-node/recorded-value.ts';
+import {
+  hasInvariants,
+  isPureView,
+  validateView,
+} from '../../cluster/simulated-node/validate-view.ts';
+import { type CapturedView, restoreView } from '../../cluster/simulated-node/view-checks.ts';
+import {
+  type RunningSimulation,
+  runOnce,
+  type Simulation,
+  type SimulationOutcome,
+  startRun,
+} from './single-run.ts';
+
+/** Loads an instance for a twin, or returns `undefined` if the user wrote no invariants. */
+export function loadTwin({ view, another }: NodeProgram): NodeProgram | undefined {
+  if (!view || !hasInvariants(view) || isPureView(validateView(view))) return undefined;
+  const twin = another?.();
+  if (twin?.view) validateView(twin.view, { shouldWarn: false }); // The original view has warned.
+  return twin;
+}
+
+/**
+ * Runs a simulation in lockstep with its twin, so that the history ends at a violation. The twin
+ * completes each instant first.
+ */
+export function runWithTwin(
+  simulation: Simulation,
+  mode: HostMode,
+  program: NodeProgram,
+): Promise<SimulationOutcome> {
+  const checks = new TwinChecks();
+  const twin = startRun({ options: simulation.options, program }, { reviewCheck: checks.record });
+  let hasTwinThrown = false;
+  const onStep = async (running: RunningSimulation) => {
+    await simulation.onStep?.(running);
+    const { nextDueMs } = running;
+    checks.advanceTo(nextDueMs);
+    if (hasTwinThrown) return;
+    try {
+      while (!twin.getOutcome() && twin.running.nextDueMs <= nextDueMs) await twin.step();
+    } catch {
+      // `checks` has any error of the view. Other errors count only if the isolated run has them.
+      hasTwinThrown = true;
+    }
+  };
+  return runOnce({ ...simulation, onStep }, { ...mode, reviewCheck: checks.review });
+}
+
+/** The twin's invariant checks at the current simulated time. */
+class TwinChecks {
+  #passed: InvariantCheck[] = [];
+  #failed: InvariantCheck | undefined;
+  #timeMs = 0;
+
+  /** Forgets earlier checks, except for the last one that passed, whose views are still current. */
+  advanceTo(timeMs: number): void {
+    if (timeMs === this.#timeMs) return;
+    this.#timeMs = timeMs;
+    this.#passed = this.#passed.slice(-1);
+    this.#failed = undefined;
+  }
+
+  readonly record = (check: InvariantCheck): InvariantCheck => {
+    if (hasFailed(check)) this.#failed ??= check;
+    else if (!this.#failed) this.#passed.push(check);
+    return check;
+  };
+
+  /** Replaces a check of the isolated run with the twin's check of the same views, if any. */
+  readonly review = (own: InvariantCheck): InvariantCheck => {
+    const hasSameViews = ({ views }: InvariantCheck) =>
+      views.length === own.views.length &&
+      views.every((view, index) => areViewsAlike(view, own.views[index]!));
+    if (this.#failed && hasSameViews(this.#failed)) return this.#failed;
+    return (hasFailed(own) && this.#passed.find(hasSameViews)) || own;
+  };
+}
+
+const hasFailed = ({ violation, error }: InvariantCheck) => Boolean(violation ?? error);
+
+/** Compares two views, but identifies classes and symbols by their names. */
+const areViewsAlike = (a: CapturedView, b: CapturedView) =>
+  areRecordingsEqual(a.recording, b.recording) || formatView(a) === formatView(b);
+
+const formattedViews = new WeakMap<CapturedView, string>();
+
+function formatView(view: CapturedView): string {
+  const text =
+    formattedViews.get(view) ??
+    inspect(restoreView(view), { depth: null, maxArrayLength: null, maxStringLength: null });
+  formattedViews.set(view, text);
+  return text;
+}

@@ -1,0 +1,163 @@
+import type { NodeProgram } from '../../../node/api/define-node.ts';
+import type { Level } from '../../../node/api/log.ts';
+import type { Inspection } from '../../../node/inspector/inspection.ts';
+import type { EndpointId } from '../../../node/wire/message.ts';
+import { SimulatedDiskRegistry } from '../../cluster/disks/simulated-disk.ts';
+import { type HostMode, MachineHost } from '../../cluster/hosts/machine-host.ts';
+import type { Journal } from '../../cluster/network/network.ts';
+import {
+  drainNodeMicrotasks,
+  enableAsyncSandboxes,
+  hasNodeMicrotasks,
+} from '../../cluster/sandbox/async-sandbox.ts';
+import type { SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
+import { ClockSkewTracker } from '../../cluster/time/clock-skew-tracker.ts';
+import { NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
+import { createRandomSources } from '../../cluster/time/random.ts';
+import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
+import { getSetupType } from '../../workloads/workload.ts';
+import {
+  getNodeForProcess,
+  getWorkerCount,
+  resolveTestWorkload,
+  type TestOptions,
+} from '../test-options.ts';
+import { type TestOutcome, type TestProgress, TestRun } from '../test-run.ts';
+import { RunawayGuard } from './runaway-guard.ts';
+
+/** The inputs and hooks for one test in simulated time. */
+export interface Simulation {
+  options: TestOptions;
+  /** The program that every node runs. */
+  program: NodeProgram;
+  journals?: readonly Journal[];
+  /** Called with each line that a node logs. */
+  onLog?: ((node: EndpointId, text: string, level?: Level) => void) | undefined;
+  /**
+   * Creates an inspector for a node. `now` returns the simulated time in milliseconds, and
+   * `observe` calls a function of the view on the node's clock.
+   */
+  inspect?:
+    | ((
+        node: EndpointId,
+        nodes: EndpointId[],
+        now: () => number,
+        observe: SimulatedNode['observe'],
+      ) => Inspection)
+    | undefined;
+  /**
+   * Called before every step. The simulation awaits a returned promise and aborts if the callback
+   * throws.
+   */
+  onStep?: ((running: RunningSimulation) => Promise<void> | void) | undefined;
+}
+
+/** A handle to a simulation in progress. */
+export interface RunningSimulation {
+  readonly progress: TestProgress;
+  /** The simulated time of the next scheduled event in milliseconds, or 0 if there is none. */
+  readonly nextDueMs: number;
+  /** Stops the simulation early. */
+  interrupt(): void;
+}
+
+/** The outcome of a simulated test. */
+export interface SimulationOutcome extends TestOutcome {
+  simulatedSeconds: number;
+}
+
+/** A run that its caller advances. */
+interface SteppedRun {
+  running: RunningSimulation;
+  /** Returns the outcome if the run has finished, or throws the error that ended it. */
+  getOutcome(): SimulationOutcome | undefined;
+  /** Processes the next event. Returns a promise only if a node has promises to settle. */
+  step(): Promise<void> | undefined;
+}
+
+/** Runs one simulation, without the determinism check. */
+export async function runOnce(simulation: Simulation, mode: HostMode): Promise<SimulationOutcome> {
+  const { running, getOutcome, step } = startRun(simulation, mode);
+  for (;;) {
+    const waiting = simulation.onStep?.(running);
+    if (waiting) await waiting;
+    const outcome = getOutcome();
+    if (outcome) return outcome;
+    const settling = step();
+    if (settling) await settling;
+  }
+}
+
+/** Starts a simulation without advancing it. Ignores `onStep`. */
+export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun {
+  const { options, program, journals = [], onLog, inspect } = simulation;
+  enableAsyncSandboxes();
+  const clock = new SimulatedClock();
+  const random = createRandomSources(options.seed);
+  const now = () => clock.now() / NANOSECONDS_PER_MS;
+  const { disk: mode } = options;
+  const disks = mode && new SimulatedDiskRegistry({ mode, clock, random: random.disks, onLog });
+  const wallClocks = new ClockSkewTracker();
+  const nodesWithWorkers = new Set(
+    Array.from({ length: getWorkerCount(options) }, (_, process) =>
+      getNodeForProcess(process, options),
+    ),
+  );
+  const host = new MachineHost({
+    program,
+    setupType: getSetupType(resolveTestWorkload(options)),
+    lacksWorker: (node) => !nodesWithWorkers.has(node),
+    ...hostMode,
+    clock,
+    random: random.nodes,
+    disks,
+    wallClocks,
+    onLog,
+    inspect:
+      inspect && ((node, nodes) => inspect(node.id, nodes, now, (read) => node.observe(read))),
+  });
+  const guard = new RunawayGuard(clock, options.maxMessages, (reason) => test.interrupt(reason));
+  let outcome: TestOutcome | undefined;
+  let failure: unknown;
+  const environment = { clock, host, disks, wallClocks, journals: [guard, ...journals] };
+  const test = new TestRun(
+    options,
+    environment,
+    (result) => {
+      outcome = result;
+    },
+    (error) => {
+      failure = error;
+    },
+  );
+  const running: RunningSimulation = {
+    get progress() {
+      return test.progress;
+    },
+    get nextDueMs() {
+      return clock.nextDueAt === Infinity ? 0 : clock.nextDueAt / NANOSECONDS_PER_MS;
+    },
+    interrupt: () => test.interrupt(),
+  };
+  const getOutcome = (): SimulationOutcome | undefined => {
+    if (failure) throw failure;
+    return outcome && { ...outcome, simulatedSeconds: now() / 1000 };
+  };
+  const step = () => {
+    if (!clock.step())
+      throw new Error(
+        'Internal error: the simulation has no scheduled events, but the test has not finished',
+      );
+    guard.countEvent();
+    host.afterEvent();
+    return hasNodeMicrotasks() ? settlePromises() : undefined;
+  };
+  const settlePromises = async () => {
+    while (hasNodeMicrotasks()) {
+      await drainNodeMicrotasks();
+      host.afterPromises();
+    }
+  };
+  test.start();
+  return { running, getOutcome, step };
+}
