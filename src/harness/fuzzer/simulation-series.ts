@@ -1,0 +1,52 @@
+import { crc32 } from 'node:zlib';
+import type { Results } from '../checkers/checker.ts';
+import type { Journal, NetworkMessage } from '../cluster/network/network.ts';
+import type { Nanoseconds } from '../cluster/time/clock.ts';
+import { runSimulation, type Simulation, type SimulationOutcome } from '../runner/simulate.ts';
+import { runOnce } from '../runner/simulation/single-run.ts';
+import { runTrials } from '../runner/simulation/trial-runs.ts';
+
+/**
+ * Runs many simulations of one program. Loading its module for every node would be slow, and would
+ * pile up the module's effects, such as open files. The nodes therefore share one instance until
+ * that makes a difference. To find out, runs 1, 2, 4, 8, and so on, and all failing runs, are
+ * repeated with isolated nodes.
+ */
+export class SimulationSeries {
+  /** Whether sharing has made a difference. If so, the earlier passing runs prove nothing. */
+  needsIsolation = false;
+  #runCount = 0;
+
+  async run(
+    simulation: Omit<Simulation, 'journals' | 'inspect'>,
+    isFailure = (results: Results) => results['strictly-valid?'] !== true,
+  ): Promise<SimulationOutcome> {
+    this.needsIsolation ||= (await runTrials(simulation)).needsIsolation;
+    if (this.needsIsolation || !simulation.program.another) return runSimulation(simulation);
+
+    const isSample = Number.isInteger(Math.log2(++this.#runCount));
+    const withChecksum = (sum: Journal) => ({ ...simulation, journals: isSample ? [sum] : [] });
+    const sharedSum = new MessageChecksum();
+    // The isolated run throws the error again, unless sharing caused it.
+    const shared = await runOnce(withChecksum(sharedSum), {}).catch(() => undefined);
+    if (shared && !isSample && !isFailure(shared.results)) return shared;
+
+    const isolatedSum = new MessageChecksum();
+    const isolated = await runSimulation(withChecksum(isolatedSum));
+    this.needsIsolation =
+      !shared || summarize(shared, sharedSum) !== summarize(isolated, isolatedSum);
+    return isolated;
+  }
+}
+
+const summarize = ({ results }: SimulationOutcome, { value }: MessageChecksum) =>
+  JSON.stringify([results['strictly-valid?'], results.net, value]);
+
+/** A checksum of all messages that a run has sent so far. */
+class MessageChecksum implements Journal {
+  value = 0;
+
+  sent({ src, dest, body }: NetworkMessage, time: Nanoseconds): void {
+    this.value = crc32(JSON.stringify([time, src, dest, body]), this.value);
+  }
+}
