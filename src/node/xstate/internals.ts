@@ -80,18 +80,6 @@ export function createNoopActorRef(data: object): AnyActorRef {
 /** The event type that navigates to a state with a `route`. Available since XState 5.28. */
 export const ROUTE_EVENT_TYPE = 'xstate.route';
 
-/**
- * Resolves a child's `src` to its actor logic, or `undefined` if the machine doesn't have it.
- * XState names inline logic after the invoking state, as in `xstate.invoke.0.order.paying`.
- */
-export function resolveActorLogic(machine: AnyStateMachine, src: unknown): unknown {
-  if (typeof src !== 'string') return src;
-  const [, index, id = ''] = /^xstate\.invoke\.(\d+)\.(.*)/.exec(src) ?? [];
-  if (index === undefined) return machine.implementations.actors[src];
-  const { config } = getStateNodesById(machine).get(id) ?? {};
-  return [config?.invoke].flat()[Number(index)]?.src;
-}
-
 const promiseLogicCache = new WeakMap<AnyActorLogic, boolean>();
 
 /**
