@@ -2,15 +2,16 @@ import { expect, it } from '@jest/globals';
 import * as simpleGossip from '../../support/nodes/flood.ts';
 import * as sharedCounter from '../../../machines/how-to/shared-counter.ts';
 import * as kafka from '../../../machines/kafka/kafka.ts';
-import { getScenarioEnding, getStepsToViolation } from '../../../src/harness/player/ending.ts';
+import { getScenarioEnding, findStepsToViolation } from '../../../src/harness/player/ending.ts';
+import { drainGenerator } from '../../../src/harness/stepper/turns.ts';
 import { createScenarioTarget } from '../../../src/harness/player/scenario-target.ts';
 
 const target = createScenarioTarget(simpleGossip, 'broadcast');
 const finalReads = ['ask n0 read', 'ask n1 read', 'ask n2 read'];
 
-it('getStepsToViolation continues until clients observe a lost value', () => {
+it('findStepsToViolation continues until clients observe a lost value', () => {
   const choices = ['start 3 line', 'ask n0 broadcast 7', 'kill n0'];
-  expect(getStepsToViolation(target, choices)).toEqual([
+  expect(drainGenerator(findStepsToViolation(target, choices))).toEqual([
     'restart n0',
     'pass 100',
     'deliver',
@@ -18,11 +19,13 @@ it('getStepsToViolation continues until clients observe a lost value', () => {
   ]);
 });
 
-it('getStepsToViolation returns no steps when there is no violation', () => {
-  expect(getStepsToViolation(target, ['start 3 line', 'ask n0 broadcast 7'])).toEqual([]);
+it('findStepsToViolation returns no steps when there is no violation', () => {
+  expect(
+    drainGenerator(findStepsToViolation(target, ['start 3 line', 'ask n0 broadcast 7'])),
+  ).toEqual([]);
 });
 
-it('getStepsToViolation delivers in-flight messages before the final reads', () => {
+it('findStepsToViolation delivers in-flight messages before the final reads', () => {
   const choices = [
     'start 3 line',
     'ask n0 broadcast 7',
@@ -30,7 +33,7 @@ it('getStepsToViolation delivers in-flight messages before the final reads', () 
     'fire n1',
     'kill n0',
   ];
-  const ending = getStepsToViolation(target, choices);
+  const ending = drainGenerator(findStepsToViolation(target, choices));
   expect(ending.slice(0, 2)).toEqual(['restart n0', 'deliver']);
   expect(ending.slice(-3)).toEqual(finalReads);
 });

@@ -12,7 +12,8 @@ import * as simpleGossip from '../../support/nodes/flood.ts';
 import * as txnListAppend from '../../../machines/txn-list-append/txn-list-append.ts';
 import * as txnRwRegister from '../../../machines/txn-rw-register/txn-rw-register.ts';
 import * as uniqueIds from '../../../machines/unique-ids/unique-ids.ts';
-import { getScenarioEnding, getStepsToViolation } from '../../../src/harness/player/ending.ts';
+import { getScenarioEnding, findStepsToViolation } from '../../../src/harness/player/ending.ts';
+import { drainGenerator } from '../../../src/harness/stepper/turns.ts';
 import { summarizeFinding } from '../../../src/harness/player/findings.ts';
 import { predictFailure } from '../../../src/harness/player/predict-failure.ts';
 import { createScenarioTarget } from '../../../src/harness/player/scenario-target.ts';
@@ -115,7 +116,7 @@ it.each<[string, NodeModule, string, string[], string]>([
       expected === '' ? undefined : 'Even without further faults, no node will ever return value 7';
     expect(getPrediction(target, choices)).toBe(text);
 
-    expect(getStepsToViolation(target, choices).length > 0).toBe(expected !== '');
+    expect(drainGenerator(findStepsToViolation(target, choices)).length > 0).toBe(expected !== '');
 
     const node = toNodeDefinition(module.default) as NodeDefinition;
     const program = {

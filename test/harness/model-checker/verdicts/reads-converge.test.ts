@@ -1,7 +1,8 @@
 import { expect, it } from '@jest/globals';
 import { defineProtocol, Json, message, reply, request } from 'maelstate';
 import { type AnyStateMachine, assign, emit, setup } from 'xstate';
-import { getStepsToViolation } from '../../../../src/harness/player/ending.ts';
+import { findStepsToViolation } from '../../../../src/harness/player/ending.ts';
+import { drainGenerator } from '../../../../src/harness/stepper/turns.ts';
 import { createScenarioTarget } from '../../../../src/harness/player/scenario-target.ts';
 import { play } from '../../../../src/testing.ts';
 import { modelCheckMachine } from '../model-check-machine.ts';
@@ -66,7 +67,9 @@ it.each([
   expect(play({ ...regressionTest, node })).toEqual([`${problem}. ${hint}`]);
   expect(play({ ...regressionTest, node: createCounter(every(300, send('poll'))) })).toEqual([]);
   // The printed steps must send the reads before the counts arrive.
-  const ending = getStepsToViolation(createScenarioTarget({ default: node }, 'g-counter'), choices);
+  const ending = drainGenerator(
+    findStepsToViolation(createScenarioTarget({ default: node }, 'g-counter'), choices),
+  );
   expect(ending.at(-3)).toMatch(/^(pass|deliver round)/);
 });
 
