@@ -78,8 +78,8 @@ export function lockDirectory(directory: string, beforeTakeover = () => {}): Dir
         for (const name of scan.stale) rmSync(join(directory, name), { force: true });
         return withLegacyLock(directory, lock);
       }
-      if (scan.holder !== UNKNOWN_HOLDER && performance.now() > deadline)
-        throw createLockedError(directory, scan.holder);
+      if (scan.holder.state === 'alive' && performance.now() > deadline)
+        throw createLockedError(directory, scan.holder.pid);
     } catch (error) {
       lock.release();
       throw error;
@@ -101,8 +101,8 @@ export async function waitUntilUnlocked(directory: string): Promise<void> {
   while (existsSync(directory)) {
     const { holder } = scanLockFiles(directory);
     if (holder === undefined) return;
-    if (holder !== UNKNOWN_HOLDER && performance.now() > deadline)
-      throw createLockedError(directory, holder);
+    if (holder.state === 'alive' && performance.now() > deadline)
+      throw createLockedError(directory, holder.pid);
     await delay(2 * RETRY_MS);
   }
 }
@@ -176,16 +176,13 @@ function flock(file: number, mode: '-x' | '-s'): number | null {
 
 /** The result of checking other processes' lock files. */
 interface LockScan {
-  /** The PID of the process that holds the lock, if any. */
-  holder?: string;
+  /** The process that holds the lock, if any. It is `unknown` until its lease is renewed or expires. */
+  holder?: { pid: string; state: 'alive' | 'unknown' };
   /** The names of lock files whose process has exited or whose lease has expired. */
   stale: string[];
   /** Whether the owner of a stale lock file might only be suspended and could write again. */
   isUncertain: boolean;
 }
-
-/** The value of `holder` while it is unknown whether the holder is alive. */
-const UNKNOWN_HOLDER = '';
 
 const listLockFiles = (directory: string) =>
   readdirSync(directory).filter((name) => LOCK_FILE_NAME.test(name));
@@ -196,9 +193,8 @@ function scanLockFiles(directory: string, ownName?: string): LockScan {
   for (const name of listLockFiles(directory)) {
     if (name === ownName) continue;
     const state = getHolderState(directory, name);
-    if (state === 'alive')
-      return { holder: LOCK_FILE_NAME.exec(name)?.[2] ?? '', stale, isUncertain };
-    if (state === 'unknown') return { holder: UNKNOWN_HOLDER, stale, isUncertain };
+    if (state === 'alive' || state === 'unknown')
+      return { holder: { pid: LOCK_FILE_NAME.exec(name)![2]!, state }, stale, isUncertain };
     isUncertain ||= state === 'silent';
     stale.push(name);
   }
@@ -208,7 +204,7 @@ function scanLockFiles(directory: string, ownName?: string): LockScan {
   if (legacyHolder !== '' && legacyHolder !== ownProcessIdentity && !matchesStaleLock()) {
     const pid = legacyHolder.split(' ')[0] ?? '';
     if (getProcessIdentity(Number(pid)) === legacyHolder)
-      return { holder: pid, stale, isUncertain };
+      return { holder: { pid, state: 'alive' }, stale, isUncertain };
     isUncertain = true; // held by an earlier release, possibly in another container
   }
   return { stale, isUncertain };
@@ -228,12 +224,12 @@ function getHolderState(directory: string, name: string): 'alive' | 'ended' | 's
   const [, holderKernelId, pid, leaseSuffix] = LOCK_FILE_NAME.exec(name) ?? [];
   const state = leaseSuffix ? 'unknown' : probeFlock(path);
   if (state === 'alive') return state;
-  if (holderKernelId !== kernelId) {
-    // The host was rebooted, or the directory was copied from another host.
-    if (state === 'ended' && isOnLocalFileSystem(directory)) return 'silent';
-  } else if (state === 'ended') return state;
+  const isSameKernel = holderKernelId === kernelId;
+  if (state === 'ended' && isSameKernel) return 'ended';
+  // The host was rebooted, or the directory was copied from another host.
+  if (state === 'ended' && isOnLocalFileSystem(directory)) return 'silent';
   // Outside Linux there are no PID namespaces, so the PID can be checked directly.
-  else if (process.platform !== 'linux' && !isAlive(Number(pid))) return 'ended';
+  if (isSameKernel && process.platform !== 'linux' && !isAlive(Number(pid))) return 'ended';
   const mtimeMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs;
   if (mtimeMs === undefined) return 'ended';
   const now = performance.now();
