@@ -83,10 +83,12 @@ export function createEngine() {
   const { onmessage } = globals;
   const window = Object.getOwnPropertyDescriptor(globalThis, 'window');
   if (window) Reflect.defineProperty(globalThis, 'window', { value: globalThis });
-  const engine = new Elk();
-  if (window) Reflect.defineProperty(globalThis, 'window', window);
-  if (globals.onmessage !== onmessage) Object.assign(globals, { onmessage });
-  return engine;
+  try {
+    return new Elk();
+  } finally {
+    if (window) Reflect.defineProperty(globalThis, 'window', window);
+    if (globals.onmessage !== onmessage) Object.assign(globals, { onmessage });
+  }
 }
 
 /**
