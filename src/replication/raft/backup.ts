@@ -15,7 +15,7 @@ import { initialPersistent, recoverRaftState, createDiskSnapshot } from './state
  * cluster. The backup omits the old cluster's votes, membership, and client sessions.
  */
 export function createBackup(
-  { index, term, state, versions }: Applied,
+  { index, term, state, versions }: Pick<Applied, 'index' | 'term' | 'state' | 'versions'>,
   service: ReplicatedService,
 ): Json {
   const persistent = { ...initialPersistent, currentTerm: term, log: RaftLog.after(index, term) };

@@ -87,7 +87,7 @@ export function createPostgresBackend(
     ],
     async backup() {
       if (!node) return undefined;
-      const backup = await startBackup(tables, setup, stopping.signal);
+      const backup = await startBackup(tables, program, stopping.signal);
       return related ? { ...backup, related } : backup;
     },
     handOver: async () => (node?.hasSuccessor ? node.release() : undefined),

@@ -1,8 +1,8 @@
 import { TransformStream, type TransformStreamDefaultController } from 'node:stream/web';
 import { readPages } from './read-pages.ts';
 import { QueueTimeoutError } from '../connection/task-queue.ts';
-import type { NodeDefinition } from '../../../node/api/define-node.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
+import { createBackup } from '../../../replication/raft/backup.ts';
 import type { ActorProgram } from '../../actors/actor-storage.ts';
 import type { BackupPage, BackupPages } from '../../backup/backup-pages.ts';
 import type { Backup } from '../../backup/backup.ts';
@@ -16,11 +16,6 @@ import type { Tables } from '../tables/schema.ts';
 /** How long a backup waits for its reader to take a page. The server would end the transaction after 30 seconds. */
 const READER_TIMEOUT_MS = 25_000;
 
-interface BackupSource {
-  definition: NodeDefinition;
-  program: ActorProgram;
-}
-
 /**
  * Starts to read a consistent snapshot. Its transaction has its own connection and locks no rows. It
  * ends when the pages have been read or closed, when their reader stalls, or when `signal` aborts.
@@ -29,7 +24,7 @@ interface BackupSource {
  */
 export async function startBackup(
   tables: Tables,
-  source: BackupSource,
+  program: ActorProgram,
   signal: AbortSignal,
 ): Promise<Backup> {
   const pages = new PageChannel();
@@ -41,7 +36,7 @@ export async function startBackup(
     try {
       await tables.database.transaction(async (query) => {
         await query(IN_INDEX_ORDER);
-        const { snapshot, keysSwapped } = await readSnapshot(tables, query, source);
+        const { snapshot, keysSwapped } = await readSnapshot(tables, query, program);
         onSnapshot(snapshot);
         for await (const page of readPages(tables, query, keysSwapped)) await pages.write(page);
       }, 'REPEATABLE READ');
@@ -57,7 +52,7 @@ export async function startBackup(
   const snapshot = await new Promise<Backup['snapshot']>((resolve, reject) => {
     runTransaction(resolve).catch(reject);
   });
-  return { kind: source.program.name, snapshot, pages: pages.read() };
+  return { kind: program.name, snapshot, pages: pages.read() };
 }
 
 function describeFailure(error: Error | undefined): string {
@@ -95,13 +90,13 @@ class PageChannel {
 }
 
 /** Reads everything except actors and idempotency keys. Both back ends use a Raft snapshot as the format. */
-async function readSnapshot(tables: Tables, query: Query, { definition, program }: BackupSource) {
+async function readSnapshot(tables: Tables, query: Query, program: ActorProgram) {
   const storage = program.actorStorage;
   const { header, entries } = await readUnsharded(tables, query);
   const { state, notes } = decodeState(storage, header, entries);
   const versions = { engine: ENGINE_VERSION, service: storage.store.version };
-  // `backup` reads only this part of a Raft node's context. The log position is a placeholder.
-  const context = { applied: { index: 1, term: 1, state, versions } };
-  const snapshot = JSON.parse(JSON.stringify(definition.backup?.({ context } as never)));
+  // PostgreSQL has no log, so the log position is a placeholder.
+  const applied = { index: 1, term: 1, state, versions };
+  const snapshot = JSON.parse(JSON.stringify(createBackup(applied, storage.store)));
   return { snapshot, keysSwapped: notes.keysSwapped };
 }
