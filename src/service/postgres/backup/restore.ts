@@ -14,17 +14,15 @@ import { type StoreState, toJsonb } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
 import { listRowBatches, type RowBatch } from './row-batches.ts';
 
-/** How each table's columns after `machine` are read from a row as JSON. */
+/** Each table's columns, and how an INSERT reads them from the machine `$1` and the JSON row `item`. */
 const COLUMNS: Record<RowBatch['table'], string> = {
-  // `id`, `status`, `value`, `context`, `changed_at`, and `data`.
-  actors: 'item->>0, item->>1, item->2, item->3, to_timestamp((item->>4)::float8 / 1000), item->>5',
-  // `key` and `data`.
-  entries: 'item->>0, item->>1',
-  // `key`, `id`, `data`, and `created_at`.
+  actors: `(machine, id, status, value, context, changed_at, data)
+    SELECT $1::text, item->>0, item->>1, item->2, item->3, to_timestamp((item->>4)::float8 / 1000), item->>5`,
+  entries: '(machine, key, data) SELECT $1::text, item->>0, item->>1',
   // Backups record only the order of keys, newest first, so their retention period starts again.
   // Each key is dated one microsecond before the previous key, which preserves that order.
-  idempotency_keys:
-    'item->>0, item->>1, item->>2, extract(epoch FROM now()) * 1000 - (item->>3)::float8 / 1000',
+  idempotency_keys: `(machine, key, id, data, created_at)
+    SELECT $1::text, item->>0, item->>1, item->>2, extract(epoch FROM now()) * 1000 - (item->>3)::float8 / 1000`,
 };
 
 interface RestoreOptions {
@@ -140,7 +138,7 @@ function writeState(
       if (table === 'actors') actorCount += rows.length;
       // A key can occur twice, with its newer record first.
       await query(
-        `INSERT INTO ${schema}.${table} SELECT $1::text, ${COLUMNS[table]} FROM jsonb_array_elements($2) AS item
+        `INSERT INTO ${schema}.${table} ${COLUMNS[table]} FROM jsonb_array_elements($2) AS item
          ${table === 'actors' ? '' : 'ON CONFLICT DO NOTHING'}`,
         [machine, toJsonb(rows)],
         BULK_TIMEOUT_MS,

@@ -93,7 +93,7 @@ async function divide(
   // Moves the entries and the wakeups to their shards. Each shard's lease continues the machine's
   // sequence number, token, and clock, so none goes back. The last statement fences the owner.
   await query(
-    `INSERT INTO ${schema}.entries SELECT $2 || index, key, data
+    `INSERT INTO ${schema}.entries (machine, key, data) SELECT $2 || index, key, data
      FROM ${schema}.entries JOIN unnest($3::text[], $4::text[]) AS target (key, index) USING (key)
      WHERE machine = $1;
      DELETE FROM ${schema}.entries WHERE machine = $1;

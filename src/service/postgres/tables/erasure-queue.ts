@@ -43,7 +43,7 @@ export const toQueueRows = (ids: Iterable<[id: string, markedAt?: number | null]
  * placeholder. `created_at` is NULL, so the retention period of keys doesn't apply to the queue.
  */
 export const buildEnqueue = (schema: string, rows: string) =>
-  `INSERT INTO ${schema}.idempotency_keys
+  `INSERT INTO ${schema}.idempotency_keys (machine, key, id, data, created_at, orphaned_at)
    SELECT $1 || '${getQueueName('')}', item->>0, item->>1, item->>2, NULL, (item->>3)::float8
    FROM jsonb_array_elements(${rows}) AS item`;
 

@@ -52,9 +52,8 @@ export async function addWakeups({ database, schema, leaseName }: Tables, page: 
     return time === undefined ? [] : [toWakeupRow(id, time)];
   });
   if (rows.length === 0) return;
-  // The columns are `machine`, and then `id`, `wake_at`, and `original_id` from a row.
   await database.scan(
-    `INSERT INTO ${schema}.wakeups AS stored
+    `INSERT INTO ${schema}.wakeups AS stored (machine, id, wake_at, original_id)
      SELECT $1::text, item->>0, (item->>1)::float8, item->>2 FROM jsonb_array_elements($2) AS item
      ON CONFLICT (machine, id) DO UPDATE SET wake_at = excluded.wake_at WHERE excluded.wake_at < stored.wake_at`,
     [leaseName, toJsonb(rows)],
