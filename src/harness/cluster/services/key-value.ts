@@ -1,4 +1,5 @@
 import { quote } from '../../../node/wire/quote.ts';
+import { errorCodes } from '../../../node/wire/error-codes.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import { jsonKey } from '../../../node/wire/canonical-json.ts';
 import { keyNotFoundReply, type MaelstromService } from './service.ts';
@@ -47,7 +48,7 @@ export function evaluateKvRequest(current: StoredKvValue | undefined, request: B
   if (!current && (shouldCreate ?? false) === false) return { reply: keyNotFoundReply };
   if (current && jsonKey(current.value) !== jsonKey(from)) {
     const text = `current value ${quote(current.value)} is not ${quote(from)}`;
-    return { reply: { type: 'error', code: 22, text } };
+    return { reply: { type: 'error', code: errorCodes['precondition-failed'], text } };
   }
   return { reply: { type: 'cas_ok' }, ...computeChange(current, to) };
 }

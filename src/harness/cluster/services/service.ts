@@ -1,3 +1,4 @@
+import { errorCodes } from '../../../node/wire/error-codes.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import type { Finding } from '../../checkers/finding.ts';
 import type { Random } from '../time/random.ts';
@@ -21,4 +22,8 @@ export interface MaelstromService {
 /** Creates a service in its initial, empty state. */
 export type MaelstromServiceFactory = (random: Random) => MaelstromService;
 
-export const keyNotFoundReply: Body = { type: 'error', code: 20, text: 'key does not exist' };
+export const keyNotFoundReply: Body = {
+  type: 'error',
+  code: errorCodes['key-does-not-exist'],
+  text: 'key does not exist',
+};
