@@ -12,5 +12,7 @@ test('a heap scan logs a warning that names the error class to export', async ()
   const boxes = await serve(machine, { log: (text, level) => logs.push(`${level}: ${text}`) });
   unpack(packed);
   await boxes.close();
-  expect(logs).toContainEqual(expect.stringMatching(/^warning: .*export DeclinedError from/));
+  expect(logs).toContainEqual(
+    expect.stringMatching(/^warning: .*export DeclinedError from.*plain data/),
+  );
 });
