@@ -102,6 +102,8 @@ export interface ResolveExtra {
   deferredActorIds: readonly string[] | undefined;
 }
 
+export const getRetryResolve = (action: Omit<BuiltinAction, 'type'>) => action.retryResolve;
+
 /** Casts a built-in action such as `assign(…)` to its internal type, without a runtime check. */
 export const asBuiltinAction = (action: unknown) => action as ActionFunction & BuiltinAction;
 

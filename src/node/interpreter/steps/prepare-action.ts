@@ -8,6 +8,7 @@ import {
   type BuiltinAction,
   ENQUEUE_ACTIONS,
   getImplementations,
+  getRetryResolve,
 } from '../../xstate/interpreter-internals.ts';
 
 /** Resolves an action from a machine config or from `enqueue` to its executable form. */
@@ -98,7 +99,7 @@ export class BuiltinStep implements PreparedAction {
       extra,
     );
     stepContext.replaceSnapshot(next);
-    if (retries && this.#builtin.retryResolve) retries.push({ kind: this.#builtin, resolved });
+    if (retries && getRetryResolve(this.#builtin)) retries.push({ kind: this.#builtin, resolved });
     this.#builtin.execute?.(scope, resolved);
     for (const action of actions ?? []) stepContext.prepareAction(action).run(stepContext);
   }
