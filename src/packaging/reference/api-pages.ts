@@ -46,6 +46,9 @@ const INTERNAL_TYPES = new Set([
   'ValueSet',
 ]);
 
+/** Matches the type arguments that the compiler infers for a machine or a schema, which can fill a page. */
+const INFERRED_TYPE_ARGUMENTS = /(?<=(?:^const \w+|\)): (?:StateMachine|Type\.T\w+))<[^]*/;
+
 const SUPPORTING_PAGE = 'supporting-types.md';
 
 interface ApiExport {
@@ -97,6 +100,7 @@ export function renderApiPages(root: string): Record<string, string> {
     'The package contains ES modules and has these entry points:',
     formatTable(['Entry point', 'Purpose'], rows),
     `For types that appear in signatures but aren't exported, see [Supporting types](${SUPPORTING_PAGE}).`,
+    'Examples omit their imports. Names such as `order` (a machine) and `types` (a `NodeTypes` value) stand for your own code. The types of machines and schemas omit their type arguments.',
     '`maelstate/typescript` has no exports. Use `node --import maelstate/typescript` to run TypeScript files, such as tests, without a build step.',
   ].join('\n\n');
   return pages;
@@ -170,6 +174,7 @@ function renderDeclaration({ name, code, comment }: Declaration, exportedName: s
     .replace(/^declare /, '')
     .replace(` ${name}`, ` ${exportedName}`)
     .replaceAll(/import\(["'][^"']*["']\)\./g, '')
+    .replace(INFERRED_TYPE_ARGUMENTS, ';')
     .replaceAll(/^ *#private;\n/gm, '');
   const [description = '', ...tags] = `\n${comment}`.split(/\n(?=@\w)/);
   return [formatProse(description), formatCodeBlock('ts', signature), ...tags.map(renderTag)];
@@ -180,6 +185,7 @@ function renderTag(text: string): string {
   if (tag === 'example') return `**Example:**\n\n${formatCodeBlock('ts', body)}`;
   const prose = formatProse(body.replaceAll(/\s+/g, ' '));
   if (tag === 'param') return prose.replace(/^(\S+)/, '**Parameter** `$1`:');
+  if (tag === 'typeParam') return prose.replace(/^(\S+)/, '**Type parameter** `$1`:');
   return `**${tag.charAt(0).toUpperCase()}${tag.slice(1)}:** ${prose}`;
 }
 
