@@ -125,7 +125,7 @@ const BRAND = Symbol.for('maelstate.node');
  * export default defineNode({
  *   description: 'Gossips all known values at a fixed interval.',
  *   options: { interval: Type.Number({ title: 'ms', default: 100 }) },
- *   machine: ({ interval }) => createMachine(interval),
+ *   machine: ({ interval }) => createGossipMachine(interval),
  * });
  */
 export function defineNode<O extends OptionSchemas = Record<never, never>>(

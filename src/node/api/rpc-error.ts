@@ -6,11 +6,11 @@ import { errorCodes, type ErrorName, isDefinite, getErrorCodeName } from '../wir
  * reply. The `rpc` actor fails with one when it receives an error reply or times out.
  *
  * @example
- * reply(({ context, event }) =>
- *   event.body.key in context.values
- *     ? { value: context.values[event.body.key] }
- *     : new RpcError('key-does-not-exist', `Key ${event.body.key} not found`),
- * )
+ * reply(({ context }) =>
+ *   context.value === undefined
+ *     ? new RpcError('key-does-not-exist', 'No value was written')
+ *     : { value: context.value },
+ * );
  */
 export class RpcError extends Error {
   override readonly name = 'RpcError';
@@ -45,7 +45,7 @@ brandClass(RpcError, 'rpcError');
  * Returns whether a value is an `RpcError` and, if `reason` is given, whether it has that reason.
  *
  * @example
- * onError: [{ guard: ({ event }) => isRpcError(event.error, 'timeout'), target: 'retrying' }, …]
+ * const timedOut = ({ event }: { event: ErrorActorEvent }) => isRpcError(event.error, 'timeout');
  */
 export function isRpcError(error: unknown, reason?: RpcError['reason']): error is RpcError {
   return error instanceof RpcError && (reason === undefined || error.reason === reason);

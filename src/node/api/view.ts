@@ -68,9 +68,10 @@ export interface View<C> {
    *
    * @param nodes The views of the running nodes, in the order `n0`, `n1`, and so on.
    * @returns a message if the invariant is violated, or `undefined` if it holds
+   *
    * @example
-   * invariant: (nodes) =>
-   *   nodes.filter(({ isLeader }) => isLeader).length > 1 ? 'two leaders' : undefined,
+   * view.invariant = (nodes) =>
+   *   nodes.filter(({ isLeader }) => isLeader).length > 1 ? 'two leaders' : undefined;
    */
   invariant?(nodes: readonly SeenNode[]): string | undefined;
   /** @deprecated Use `invariant`. If a view has both, this one replaces `invariant`. */
@@ -82,8 +83,9 @@ export interface View<C> {
    * state unless a node has `waits: true`.
    *
    * @param nodes The views of the running nodes.
+   *
    * @example
-   * settled: (nodes) => nodes.some(({ isLeader }) => isLeader),
+   * view.settled = (nodes) => nodes.some(({ isLeader }) => isLeader);
    */
   settled?(nodes: readonly SeenNode[]): boolean;
   /**
@@ -93,9 +95,10 @@ export interface View<C> {
    * @param after The node's view after the step.
    * @returns a message if the step violates the invariant, or `undefined` if it doesn't. The
    *   message is printed after the node's ID.
+   *
    * @example
-   * transitionInvariant: (before, after) =>
-   *   after.term! < before.term! ? 'decreased its term' : undefined,
+   * view.transitionInvariant = (before, after) =>
+   *   after.term! < before.term! ? 'decreased its term' : undefined;
    */
   transitionInvariant?(before: NodeView, after: NodeView): string | undefined;
   /**
@@ -123,8 +126,8 @@ export interface View<C> {
    *
    * @example
    * // This node uses no random numbers and doesn't depend on the order of nodeIds.
-   * symmetry: (name, member) =>
-   *   name === 'nodeIds' ? new Set(member) : name === 'random' ? undefined : member,
+   * view.symmetry = (name, member) =>
+   *   name === 'nodeIds' ? new Set(member) : name === 'random' ? undefined : member;
    */
   symmetry?(name: string, member: any, owner: any): unknown;
 }

@@ -6,7 +6,7 @@ const MsgId = Type.Integer();
  * Creates the schema of a successful reply. It disallows additional properties, as Maelstrom does.
  *
  * @example
- * createReplySchema('read_ok', { value: Type.Integer() })
+ * replyOf('read_ok', { value: Type.Integer() })
  */
 export function replyOf<P extends Record<string, TSchema>>(type: string, properties: P) {
   return Type.Object(

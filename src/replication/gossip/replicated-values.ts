@@ -26,8 +26,11 @@ export interface ReplicatedValue<V, C, L extends ReplicatedLog = any> {
  * A grow-only set (G-Set) of JSON values. A change is a value to add.
  *
  * @example
- * value: growingSet,
- * answer: { add: (_, { element }) => ({ change: element, reply: {} }) },
+ * defineReplicated({
+ *   requests: { add: request({ element: Type.String() }) },
+ *   value: growingSet,
+ *   answer: { add: (_, { element }) => ({ change: element, reply: {} }) },
+ * });
  */
 export const growingSet: ReplicatedValue<ValueSet, Json, SetLog> = {
   nothing: emptySetLog,
@@ -37,10 +40,6 @@ export const growingSet: ReplicatedValue<ValueSet, Json, SetLog> = {
 
 /**
  * A counter that starts at 0. A change is an amount to add, which can be negative.
- *
- * @example
- * value: counter,
- * answer: { add: (_, { delta }) => ({ change: delta, reply: {} }) },
  */
 export const counter: ReplicatedValue<number, number, CounterLog> = {
   nothing: CounterLog.empty,
@@ -53,8 +52,11 @@ export const counter: ReplicatedValue<number, number, CounterLog> = {
  * are applied atomically. For each key, the write with the highest Lamport timestamp wins.
  *
  * @example
- * value: lastWriterWins<boolean>(),
- * answer: { turn: (_, { flag, on }) => ({ change: { [flag]: on }, reply: {} }) },
+ * defineReplicated({
+ *   requests: { enable: request({ flag: Type.String() }) },
+ *   value: lastWriterWins<boolean>(),
+ *   answer: { enable: (_, { flag }) => ({ change: { [flag]: true }, reply: {} }) },
+ * });
  */
 export function lastWriterWins<T extends Json>() {
   type Values = Readonly<Record<string, T>>;

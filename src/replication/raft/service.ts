@@ -138,10 +138,10 @@ export interface Service<R extends Requests = Requests, S = any, P = any> {
    * Changes the state at a scheduled time, without a request. For example, use it to expire leases.
    *
    * @example
-   * alarm: {
-   *   at: ({ deadlines }) => deadlines[0]?.at, // the earliest deadline
-   *   ring: (state, { now }) => withoutExpired(state, now),
-   * }
+   * const alarm: Service<{}, number[]>['alarm'] = {
+   *   at: (deadlines) => deadlines[0], // The state is a sorted list.
+   *   ring: (deadlines, { now }) => deadlines.filter((deadline) => deadline > now),
+   * };
    */
   alarm?: {
     /**

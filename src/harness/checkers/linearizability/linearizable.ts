@@ -37,8 +37,10 @@ const MAX_DIAGRAMS = 5;
  *
  * @param model The sequential specification of the object.
  * @param mapping Converts history operations to the model's inputs and outputs.
+ *
  * @example
- * createChecker: () => linearizable(lockModel, { input: ({ f }) => ({ f }) })
+ * const createChecker = () =>
+ *   linearizable(lockModel, { input: ({ f }) => ({ f: f as 'acquire' | 'release' }) });
  */
 export function linearizable<State, Input, Output>(
   model: Model<State, Input, Output>,

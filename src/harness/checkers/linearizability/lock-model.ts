@@ -16,7 +16,9 @@ type Holder = string | number | null;
  * A model of a mutex. Failed operations must be excluded, which `linearizable` does by default.
  *
  * @example
- * linearizable(lockModel, { input: ({ f, asked }) => ({ f, lock: asked }) })
+ * linearizable(lockModel, {
+ *   input: ({ f, asked }) => ({ f: f as 'acquire' | 'release', lock: String(asked) }),
+ * });
  */
 export const lockModel: Model<Holder, LockInput, never> = {
   name: 'lock',

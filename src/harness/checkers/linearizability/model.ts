@@ -3,7 +3,7 @@
  * global symbol, so it also works for models that are bundled separately from the checker.
  *
  * @example
- * step: (holder, { f }) => (f === 'acquire' && holder !== null ? REFUSED : …)
+ * const acquire = (isHeld: boolean) => (isHeld ? REFUSED : true);
  */
 export const REFUSED: unique symbol = Symbol.for('maelstate.refused') as never;
 

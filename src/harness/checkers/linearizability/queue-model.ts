@@ -12,7 +12,11 @@ type QueueOutput = unknown;
  * there is one.
  *
  * @example
- * linearizable(queueModel, { input: ({ f, asked }) => ({ f, value: asked }) })
+ * linearizable(queueModel, {
+ *   input: ({ f, asked }) =>
+ *     f === 'enqueue' ? { f: 'enqueue' as const, value: asked } : { f: 'dequeue' as const },
+ *   output: ({ completion }) => completion?.value,
+ * });
  */
 export const queueModel: Model<readonly unknown[], QueueInput, QueueOutput> = {
   name: 'queue',

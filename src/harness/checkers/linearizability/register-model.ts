@@ -25,7 +25,11 @@ interface RegisterModelOptions {
  * value is `null`.
  *
  * @example
- * linearizable(createRegisterModel(), { input: … })
+ * linearizable(createRegisterModel(), {
+ *   input: ({ f, asked }) =>
+ *     f === 'write' ? { f: 'write' as const, value: asked } : { f: 'read' as const },
+ *   output: ({ f, completion }) => (f === 'read' ? completion?.value : undefined),
+ * });
  */
 export function createRegisterModel({ nullAlwaysFits = false }: RegisterModelOptions = {}): Model<
   unknown,

@@ -14,7 +14,11 @@ type SetOutput = boolean | unknown[];
  * A model of a grow-only set. The state is the sorted list of the elements' canonical JSON.
  *
  * @example
- * linearizable(setModel, { input: ({ f, asked }) => ({ f, element: asked }) })
+ * linearizable(setModel, {
+ *   input: ({ f, asked }) =>
+ *     f === 'add' ? { f: 'add' as const, element: asked } : { f: 'read' as const },
+ *   output: ({ completion }) => completion?.value as unknown[],
+ * });
  */
 export const setModel: Model<readonly string[], SetInput, SetOutput> = {
   name: 'set',

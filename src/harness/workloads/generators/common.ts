@@ -7,8 +7,9 @@ import { type TSchema, Type } from 'typebox';
  *
  * @param toRequest Builds the request for an operation.
  * @param toValue Converts a successful reply to the value that is recorded in the history.
+ *
  * @example
- * createSession: () => oneRequest(({ f }) => ({ type: f }), () => null)
+ * const createSession = () => oneRequest(({ f }) => ({ type: f }), () => null);
  */
 export function oneRequest(
   toRequest: (operation: Operation) => Body,
@@ -25,7 +26,7 @@ export function oneRequest(
  * Creates a `nextFinal` function that makes each worker perform one final read.
  *
  * @example
- * createSource: () => ({ next: …, nextFinal: finalReads() })
+ * const source: OperationSource = { next: () => ({ f: 'add', value: 1 }), nextFinal: finalReads() };
  */
 export function finalReads(): (worker: number) => FinalOperation | undefined {
   const finishedWorkers = new Set<number>();

@@ -44,14 +44,9 @@ export interface RpcContext extends Required<RpcInput> {
  * The actor doesn't retry. A reply that arrives after the actor has stopped is logged and ignored.
  *
  * @example
- * setup({ …, actors: { rpc } })
- * …
- * invoke: {
- *   src: 'rpc',
- *   input: ({ context }) => seqKv.read(context.nodeId),
- *   onDone: { target: 'idle', actions: 'storeValue' },
- *   onError: 'failed',
- * }
+ * setup({ actors: { rpc } }).createStateConfig({
+ *   invoke: { src: 'rpc', input: seqKv.read('total'), onDone: 'idle', onError: 'failed' },
+ * });
  */
 export const rpc = setup({
   types: {

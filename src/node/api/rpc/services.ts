@@ -48,7 +48,7 @@ export class KvClient {
  * Builds requests for `lin-kv`, a linearizable key-value store. Every read sees the latest write.
  *
  * @example
- * invoke: { src: 'rpc', input: linKv.read('total'), onDone: … }
+ * const input: RpcInput = linKv.read('total');
  */
 export const linKv = new KvClient('lin-kv');
 /**
@@ -56,7 +56,7 @@ export const linKv = new KvClient('lin-kv');
  * a client never sees a state older than one that it has already seen.
  *
  * @example
- * invoke: { src: 'rpc', input: seqKv.write('total', 7), onDone: … }
+ * const input: RpcInput = seqKv.write('total', 7);
  */
 export const seqKv = new KvClient('seq-kv');
 /**
@@ -64,7 +64,7 @@ export const seqKv = new KvClient('seq-kv');
  * can lose updates.
  *
  * @example
- * invoke: { src: 'rpc', input: lwwKv.cas('total', 7, 8), onDone: … }
+ * const input: RpcInput = lwwKv.cas('total', 7, 8);
  */
 export const lwwKv = new KvClient('lww-kv');
 
@@ -73,7 +73,7 @@ export const lwwKv = new KvClient('lww-kv');
  * than all earlier ones.
  *
  * @example
- * invoke: { src: 'rpc', input: linTso.next(), onDone: … } // output.ts is the timestamp
+ * const input: RpcInput = linTso.next();
  */
 export const linTso = {
   next(timeoutMs?: number): RpcInput {

@@ -42,15 +42,13 @@ export interface UpdateContext extends UpdateInput {
  * after an indefinite error such as `timeout`, because the write may have been applied.
  *
  * @example
- * invoke: {
- *   src: 'update',
- *   input: ({ event }) => ({
- *     service: 'seq-kv',
- *     key: 'total',
- *     change: (total = 0) => total + event.body.delta,
- *   }),
- *   onDone: …
- * }
+ * setup({ actors: { update } }).createStateConfig({
+ *   invoke: {
+ *     src: 'update',
+ *     input: { service: 'seq-kv', key: 'total', change: (total = 0) => Number(total) + 1 },
+ *     onDone: 'idle',
+ *   },
+ * });
  */
 export const update = setup({
   types: {

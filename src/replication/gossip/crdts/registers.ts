@@ -11,7 +11,7 @@ const Write = Type.Tuple([Type.Literal('w'), Json, Json]);
  * writes, `["w", key, value]`. In a reply, each read contains the value instead of `null`.
  *
  * @example
- * requests: { txn: request({ txn: MicroOperations }, { txn: MicroOperations }) },
+ * request({ txn: MicroOperations }, { txn: MicroOperations });
  */
 export const MicroOperations = Type.Array(Type.Union([Read, Write]));
 /** A transaction's reads and writes, in execution order. */
