@@ -58,6 +58,8 @@ export interface BuiltinActionFields {
   type: string;
   assignment?: unknown;
   collect?: unknown;
+  /** The payload function of maelstate's `reply` and `replyTo`. */
+  payload?: unknown;
   event?: unknown;
   to?: unknown;
   sendId?: unknown;
