@@ -19,6 +19,7 @@ const DESCRIPTIONS: Record<string, string> = {
 
 /** Unexported types that describe the implementation. Signatures name them, but no page prints them. */
 const INTERNAL_TYPES = new Set([
+  'AnomalyDiagram',
   'Charts',
   'CheckerFactory',
   'ClientNodeNames',
@@ -36,11 +37,14 @@ const INTERNAL_TYPES = new Set([
   'LogStorage',
   'MessageDecoder',
   'NodeProgram',
+  'PayloadArgument',
   'PiecewiseSerializable',
   'ProtocolSpecs',
   'RaftState',
   'ReplicatedService',
+  'ReplyAction',
   'SetLog',
+  'ShapePayload',
   'SimulatedClock',
   'TransactionWrites',
   'ValueSet',
