@@ -74,12 +74,15 @@ function renderCommand(command: Help & { name: string }, shared: HelpSection[]):
   const { name, usage, paragraphs, sections } = command;
   const isShared = (section: HelpSection) => shared.some((other) => isSame(other, section));
   const links = sections.filter(isShared).map(({ heading }) => formatHeadingLink(heading));
+  const own = sections.filter((section) => !isShared(section) && section.heading !== 'Examples');
+  const rows = own.flatMap((section) => section.rows);
   return [
     `## ${name}`,
     formatCodeBlock('sh', `npx ${usage}`),
     ...paragraphs.map(formatSentence),
     ...(links.length > 0 ? [`This command also accepts ${links.join(', ')}.`] : []),
-    ...sections.filter((section) => !isShared(section)).map(renderSection),
+    renderSection({ heading: 'Parameter', rows }),
+    ...sections.filter(({ heading }) => heading === 'Examples').map(renderSection),
   ];
 }
 
