@@ -1,0 +1,140 @@
+import type { InstalledPackage } from './installed-package.ts';
+
+/** A package as it was installed when the bundle was built. */
+export interface BundledPackage extends InstalledPackage {
+  version: string | undefined;
+}
+
+type ModuleBody = (exports: unknown, module: { exports: unknown }, ...rest: unknown[]) => void;
+/** Evaluates a module on the first call, and returns its exports. */
+type Loader = () => unknown;
+
+/**
+ * Creates the part of a bundle that connects its packages to their installed files. Each evaluation
+ * of the bundle has its own instance.
+ *
+ * The source text of this function is appended to the bundle. It can't use imports, and it reads
+ * globals from `globalThis`, because the user's variables can shadow them.
+ *
+ * @param packages the package of each bundled file that uses its location
+ */
+export function createPackageRuntime(bundleFile: string, packages: Record<string, BundledPackage>) {
+  const { process } = globalThis;
+  const { existsSync, readFileSync } = process.getBuiltinModule('node:fs');
+  const { createRequire, Module } = process.getBuiltinModule('node:module');
+  const { dirname } = process.getBuiltinModule('node:path');
+  const { pathToFileURL } = process.getBuiltinModule('node:url');
+  const bundleRequire = createRequire(bundleFile);
+  const loaders = new globalThis.Map<string, Loader>();
+  const replacedByDirectory: Record<string, boolean> = {};
+
+  /** Returns whether another version is now installed in the package's place. */
+  const isReplaced = (owner: BundledPackage) =>
+    (replacedByDirectory[owner.directory] ??= warnIfReplaced(owner));
+
+  function warnIfReplaced({ name, directory, version }: BundledPackage): boolean {
+    try {
+      const installed = globalThis.JSON.parse(readFileSync(`${directory}package.json`, 'utf8'));
+      if (installed.version === version) return false;
+      globalThis.console.error(
+        `maelstate warning: This build contains ${name} ${version}, so it doesn't use the installed files of ${name} ${installed.version}. If it needs them, build it again.`,
+      );
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Creates a `require` that returns the bundled copy of a file if there is one. */
+  function createPackageRequire(file: string, owner: BundledPackage) {
+    const nodeRequire = createRequire(file);
+    const resolve = (...args: Parameters<NodeJS.RequireResolve>) => {
+      try {
+        return nodeRequire.resolve(...args);
+      } catch (error) {
+        try {
+          return bundleRequire.resolve(...args); // A plugin can be next to the user's module.
+        } catch {
+          throw error;
+        }
+      }
+    };
+    const load = (id: string): unknown => {
+      const path = resolve(id);
+      const loader = loaders.get(path);
+      if (loader) return loader();
+      const isOwnScript = path.startsWith(owner.directory) && !path.endsWith('.node');
+      return isOwnScript ? loadFromDisk(path, owner) : nodeRequire(path);
+    };
+    resolve.paths = nodeRequire.resolve.paths;
+    return globalThis.Object.assign(load, nodeRequire, { resolve });
+  }
+
+  /**
+   * Bypasses the cache of Node.js, so that the file sees the bundled copy of its package, and
+   * simulated nodes don't share it.
+   */
+  function loadFromDisk(file: string, owner: BundledPackage): unknown {
+    // Without a parent, some modules assume that they are the main program.
+    const loaded = new Module(file, new Module(bundleFile));
+    loaded.require = createPackageRequire(file, owner);
+    loaders.set(file, () => loaded.exports);
+    try {
+      (loaded as typeof loaded & { load(file: string): void }).load(file);
+    } catch (error) {
+      loaders.delete(file);
+      throw error;
+    }
+    return loaded.exports;
+  }
+
+  function explainMissingFiles({ name, directory, version }: BundledPackage, cause: unknown) {
+    const message = `Cannot load the package "${name}", because version ${version} is not installed in ${directory}. Install it there, or build again. Cause: ${cause}`;
+    // A package that treats this one as optional checks the code.
+    const code = (cause as NodeJS.ErrnoException | undefined)?.code;
+    return globalThis.Object.assign(new globalThis.Error(message, { cause }), { code });
+  }
+
+  return {
+    /**
+     * Registers a bundled CommonJS file. Without its installed package, the file gets the location
+     * of the bundle.
+     *
+     * @param needsOwnScript whether the file must appear under its own name in the call stack
+     * @param createLoader Rolldown's wrapper for CommonJS modules
+     * @param bind takes `require`, `__filename`, and `__dirname`
+     */
+    define(
+      file: string,
+      needsOwnScript: boolean,
+      createLoader: (body: ModuleBody) => Loader,
+      bind: (...scope: unknown[]) => ModuleBody,
+    ): Loader {
+      const owner = packages[file];
+      const loader = createLoader(
+        owner
+          ? (...args) => {
+              if (isReplaced(owner) || !existsSync(file)) {
+                try {
+                  bind(bundleRequire, bundleFile, dirname(bundleFile))(...args);
+                } catch (error) {
+                  throw explainMissingFiles(owner, error);
+                }
+              } else if (needsOwnScript) args[1].exports = loadFromDisk(file, owner);
+              else bind(createPackageRequire(file, owner), file, dirname(file))(...args);
+            }
+          : bind(),
+      );
+      // A computed `require` can load a file before the bundle defines it.
+      if (!loaders.has(file)) loaders.set(file, loader);
+      return loaders.get(file) as Loader;
+    },
+
+    /** Returns the fields of `import.meta` that keep an ES module from another version's files. */
+    overrideMeta(file: string): Partial<ImportMeta> {
+      if (!isReplaced(packages[file] as BundledPackage)) return {};
+      const url = pathToFileURL(bundleFile).href;
+      return { url, filename: bundleFile, dirname: dirname(bundleFile) };
+    },
+  };
+}

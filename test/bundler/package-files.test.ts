@@ -1,0 +1,121 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from '@jest/globals';
+import { compileBundle } from '../../src/bundler/load-module.ts';
+import type { Bundle } from '../../src/bundler/rolldown/bundle.ts';
+import { fixturePackages, installFixturePackages, installPackage } from './fixture-packages.ts';
+
+const project = realpathSync(mkdtempSync(join(tmpdir(), 'package-files-')));
+afterAll(() => rmSync(project, { recursive: true }));
+installFixturePackages(project);
+
+function write(name: string, text: string): string {
+  writeFileSync(join(project, name), text);
+  return join(project, name);
+}
+
+function run(file: string) {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [file], { encoding: 'utf8' });
+  return { status, stdout, stderr };
+}
+
+function build(source: string, variant: 'readable' | 'minified' | 'unedited' = 'readable') {
+  const args = [
+    '--import',
+    'maelstate/typescript',
+    'print-bundle.ts',
+    write('source.mjs', source),
+    variant,
+  ];
+  const options = { cwd: import.meta.dirname, encoding: 'utf8' } as const;
+  const result: Bundle = JSON.parse(execFileSync(process.execPath, args, options));
+  return { ...result, file: write('built.cjs', result.code) };
+}
+
+/** Generates a module that prints an expression for each package, whose export is `use`. */
+const printEach = (names: string[], expression: string) =>
+  names
+    .map((name, index) =>
+      `import use from '${name}'; console.log('${name}', ${expression});`.replaceAll(
+        /\buse\b/g,
+        `use${index}`,
+      ),
+    )
+    .join('\n');
+
+const names = Object.keys(fixturePackages);
+
+test.each(['readable', 'minified'] as const)(
+  'packages in a %s bundle give the same results as in Node.js',
+  (variant) => {
+    const source = printEach(names, 'use()');
+    const expected = run(write('plain.mjs', source));
+    expect(expected).toMatchObject({ status: 0, stdout: expect.not.stringContaining('undefined') });
+    const { file, packagesWithFiles } = build(source, variant);
+    expect(run(file)).toEqual(expected);
+    expect(names.filter((name) => !packagesWithFiles?.includes(name))).toEqual([
+      'by-caller',
+      'with-missing-driver',
+    ]);
+  },
+);
+
+test('functions keep their source code, which is part of the version of a machine', () => {
+  installPackage(project, 'inlinable', {
+    'index.js': `module.exports = (name) => { const file = name.trim(); return require(file); };`,
+  });
+  // Without the plugin, these packages can't be bundled or can't find their addon.
+  const excluded = new Set(['by-addon', 'by-bindings', 'with-missing-driver']);
+  const source = `const __dirname = [], process = [], Map = [];
+    ${printEach([...names.filter((name) => !excluded.has(name)), 'inlinable'], '`${use} ${() => [use, __dirname, process, Map]}`')}`;
+  const expected = run(build(source, 'unedited').file);
+  expect(expected.stdout).toContain('require(file)');
+  expect(run(build(source).file)).toEqual(expected);
+});
+
+test('a package that only mentions require leaves the bundle unchanged', () => {
+  installPackage(project, 'plain', {
+    'index.js': `module.exports = [typeof require, require.main === module, '__dirname', require('os').EOL];`,
+  });
+  const source = printEach(['plain'], 'use');
+  expect(build(source).code).toBe(build(source, 'unedited').code);
+});
+
+test('each evaluation of a bundle has its own copy of a file that is loaded by a computed name', () => {
+  const built = build(`import use from 'by-computed-require'; __installed.results.push(use());`);
+  const results: unknown[] = [];
+  const evaluate = compileBundle(built.file, built, { results });
+  evaluate();
+  evaluate();
+  expect(results).toEqual([['avril'], ['avril']]);
+});
+
+test('a bundle reads the data next to it, and warns, after its packages are upgraded', () => {
+  const fixtures = ['by-dirname', 'by-resolve', 'by-import-meta'] as const;
+  const copies = fixtures.map((name) => `rates-${name}`);
+  const install = (version: string) => {
+    for (const name of fixtures)
+      installPackage(project, `rates-${name}`, fixturePackages[name], version);
+  };
+  install('1.0.0');
+  const { file } = build(printEach(copies, 'use()'), 'minified');
+  write('data.txt', 'copied');
+  install('2.0.0');
+  const { stdout, stderr } = run(file);
+  for (const name of copies) {
+    expect(stdout).toContain(`${name} copied`);
+    expect(stderr).toMatch(new RegExp(`${name} 1.0.0.* 2.0.0`));
+  }
+});
+
+test('a bundle names a package that needs its files and is no longer installed', () => {
+  installPackage(project, 'fonts', {
+    'index.js': `exports.a = require.resolve('./a.txt');`,
+    'a.txt': '',
+  });
+  const { file } = build(`import 'fonts';`);
+  rmSync(join(project, 'node_modules/fonts'), { recursive: true });
+  expect(run(file).stderr).toMatch(/package "fonts", because version 1\.0\.0 is not.*a\.txt/);
+});
