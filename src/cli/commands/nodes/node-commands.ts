@@ -69,7 +69,13 @@ export function addNodeCommands(program: Command): void {
     .action(async (file: string, { output }: { output?: string }) => {
       const { buildNode } = await import('../../../bundler/build-node.ts');
       const out = output ?? basename(file, extname(file));
-      const { name } = await buildNode(file, out);
+      const { name, packagesWithFiles } = await buildNode(file, out);
+      if (packagesWithFiles.length > 0) {
+        process.stderr.write(
+          `Warning: These packages can load files that ${out} doesn't contain: ${packagesWithFiles.join(', ')}. ` +
+            'If the node needs those files, it works only where the same versions are installed at the same path.\n',
+        );
+      }
       process.stdout.write(
         `Built node ${name} as ${out}. You can pass it to --bin, here or in Maelstrom.\n`,
       );
