@@ -97,6 +97,7 @@ test('a backup preserves an exact number that an earlier release sends', async (
 test.each([
   ['missing', undefined, 'does not exist. Check the path'],
   ['another', 'a: b', 'is not a maelstate log file'],
+  ['Jan. 5', 'Yes. No', 'Jan. 5 is not a maelstate log file: it starts with "Yes. No"'],
   ['cut', 'maelstate-log 2 locks\n', 'is incomplete and contains no data'],
 ])('--restore rejects an invalid backup and creates no log: %s', async (name, text, problem) => {
   if (text !== undefined) writeFileSync(join(lab.folder, name), text);

@@ -23,6 +23,16 @@ export const LARGE_BACKUP_FORMAT = 3;
 const HEADER = /^maelstate-log (\d+)(?: (\S+))?\n/;
 const MAX_HEADER_BYTES = 4096;
 
+/** A log can't be read. The message adds advice for a data directory to `problem`. */
+export class UnreadableLogError extends UsageError {
+  readonly problem: string;
+
+  constructor(problem: string, advice: string) {
+    super(`${problem}. ${advice}`);
+    this.problem = problem;
+  }
+}
+
 /** Encodes the log header for a node type, such as `g-set`. */
 export function encodeLogHeader(kind: string, format = STORAGE_FORMAT): Buffer {
   return Buffer.from(`maelstate-log ${format} ${encodeURIComponent(kind)}\n`);
@@ -100,8 +110,7 @@ export function readLog(bytes: ByteSource, path: string, kind?: string): LogCont
     ({ end } = frame);
   }
   const nextFrameOffset = findFrame(bytes, end + 1);
-  if (nextFrameOffset !== undefined)
-    throw new UsageError(formatCorruptionError(path, end, nextFrameOffset));
+  if (nextFrameOffset !== undefined) throw createCorruptionError(path, end, nextFrameOffset);
   const isCorrupt = end < bytes.size && !isTornWrite(bytes, end);
   if (isCorrupt) contents.mayLackRecords = true;
   return { format, kind: writer, kept: contents, end, isCorrupt };
@@ -156,32 +165,33 @@ export function readHeader(
   const [line = '', number, writer] = HEADER.exec(head) ?? [];
   const format = Number(number);
   if (format > newest) {
-    throw new UsageError(
-      `${path} has storage format ${format}, but this version supports formats up to ${newest}. ` +
-        'Upgrade this node to the version that wrote the file, or a later one.',
+    throw new UnreadableLogError(
+      `${path} has storage format ${format}, but this version supports formats up to ${newest}`,
+      'Upgrade this node to the version that wrote the file, or a later one.',
     );
   }
   if (!(format >= 1) || writer === undefined) {
-    throw new UsageError(
-      `${path} is not a maelstate log file: it starts with ${JSON.stringify(head.slice(0, 20))}. ` +
-        'Check that the data directory is correct. To start with empty state, move the directory elsewhere.',
+    throw new UnreadableLogError(
+      `${path} is not a maelstate log file: it starts with ${JSON.stringify(head.slice(0, 20))}`,
+      'Check that the data directory is correct. To start with empty state, move the directory elsewhere.',
     );
   }
   if (kind !== undefined && writer !== encodeURIComponent(kind)) {
-    throw new UsageError(
-      `${path} was written by a node of type "${writer}", but this node is of ` +
-        `type "${kind}". Use a separate data directory for each type of node.`,
+    throw new UnreadableLogError(
+      `${path} was written by a node of type "${writer}", but this node is of type "${kind}"`,
+      'Use a separate data directory for each type of node.',
     );
   }
   return { format, length: line.length, writer: decodeURIComponent(writer) };
 }
 
-function formatCorruptionError(path: string, offset: number, nextFrameOffset: number): string {
-  return (
-    `${path} is corrupt between byte ${offset} and byte ${nextFrameOffset}. Acknowledged data may be lost. ` +
-    'If other nodes in the cluster are running, move the data directory elsewhere and restart this node. ' +
-    'It then starts with empty state and catches up from the other nodes. If this is the only node, ' +
-    'restore a backup, or save a copy of the log and truncate the original ' +
-    `(truncate -s ${offset} LOG), which discards all later data.`
+function createCorruptionError(path: string, offset: number, nextFrameOffset: number): Error {
+  return new UnreadableLogError(
+    `${path} is corrupt between byte ${offset} and byte ${nextFrameOffset}`,
+    'Acknowledged data may be lost. ' +
+      'If other nodes in the cluster are running, move the data directory elsewhere and restart this node. ' +
+      'It then starts with empty state and catches up from the other nodes. If this is the only node, ' +
+      'restore a backup, or save a copy of the log and truncate the original ' +
+      `(truncate -s ${offset} LOG), which discards all later data.`,
   );
 }

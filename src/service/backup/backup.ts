@@ -32,6 +32,7 @@ import {
   readHeader,
   readLog,
   STORAGE_FORMAT,
+  UnreadableLogError,
 } from '../../node/storage/format.ts';
 import {
   addToFrameHeader,
@@ -265,9 +266,9 @@ function findBackupFrame(backup: number, file: string, kind?: string) {
 const createIncompleteError = (file: string) =>
   new UsageError(`${file} is incomplete and contains no data`);
 
-/** Keeps only the first sentence. The rest is advice for a node's data directory. */
+/** Omits the advice for a node's data directory. */
 const toBackupError = (error: unknown) =>
-  new UsageError((error as Error).message.split('. ')[0] as string);
+  new UsageError(error instanceof UnreadableLogError ? error.problem : (error as Error).message);
 
 /** @throws UsageError if the file is missing or can't be opened */
 function openBackup(file: string): number {
