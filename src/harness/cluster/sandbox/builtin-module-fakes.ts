@@ -3,8 +3,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import process from 'node:process';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
-import { fillRandomBytes, replaceCrypto } from './global-fakes.ts';
-import { patchForNodeCode } from './patch-function.ts';
+import { listRandomFakes } from '../../../node/runtime/fakes.ts';
+import { installForNodeCode, patchForNodeCode } from './patch-function.ts';
 import { replaceTimers } from './timers.ts';
 import type { Sandbox } from './sandbox.ts';
 
@@ -19,8 +19,7 @@ interface TimerOptions {
 export function installBuiltinModuleFakes(): void {
   replaceTimers(timers);
   replaceTimerPromises();
-  replaceCrypto(crypto as never);
-  replaceRandomBytes();
+  installForNodeCode(listRandomFakes(crypto));
   replaceProcessClocks();
   syncBuiltinESMExports(); // Update named ESM imports too.
 }
@@ -72,22 +71,6 @@ function sleep(
 
 async function* generateTicks(_: Sandbox, delayMs: number, value: unknown, options?: TimerOptions) {
   for (;;) yield timersPromises.setTimeout(delayMs, value, options);
-}
-
-function replaceRandomBytes(): void {
-  /** Returns the result, or passes it to the callback on the next tick if there is a callback. */
-  const returnOrCallBack = <T>(result: T, callback: unknown) => {
-    if (typeof callback !== 'function') return result;
-    process.nextTick(callback, null, result);
-    return undefined;
-  };
-  patchForNodeCode(crypto, 'randomBytes', (sandbox, size: number, callback?: unknown) =>
-    returnOrCallBack(fillRandomBytes(Buffer.alloc(size), sandbox), callback),
-  );
-  patchForNodeCode(crypto, 'randomInt', (sandbox, ...args: [number, number?, unknown?]) => {
-    const [from, to] = typeof args[1] === 'number' ? [args[0], args[1]] : [0, args[0]];
-    return returnOrCallBack(from + Math.floor(sandbox.random() * (to - from)), args.at(-1));
-  });
 }
 
 function replaceProcessClocks(): void {

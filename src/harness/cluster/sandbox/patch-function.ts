@@ -1,3 +1,4 @@
+import { type Fake, listMethodFakes } from '../../../node/runtime/fakes.ts';
 import { getCurrentSandbox, type Sandbox } from './sandbox.ts';
 
 /** Marks a patched function so that no copy of this module patches it again. */
@@ -51,13 +52,11 @@ export function patchForNodeCode<O extends object>(
   name: keyof O & string,
   simulated: (sandbox: Sandbox, ...args: never[]) => unknown,
 ): void {
-  patchFunction(owner, name, (real) => {
-    const fake = (...args: never[]) => {
-      const sandbox = getCurrentSandbox();
-      return sandbox
-        ? simulated(sandbox, ...args)
-        : Reflect.apply(real as AnyFunction, owner, args);
-    };
-    return fake as never;
-  });
+  installForNodeCode(listMethodFakes(owner, { [name]: simulated }));
+}
+
+/** Installs fakes that read the calling node's sandbox. */
+export function installForNodeCode(fakes: readonly Fake<Sandbox>[]): void {
+  for (const { owner, name, create } of fakes)
+    patchFunction(owner, name, (real) => create(real, getCurrentSandbox));
 }
