@@ -19,11 +19,16 @@ const RESOURCE_DESCRIPTIONS = [
   ['WORKER', 'a worker thread'],
 ] as const;
 
+/** More real work that a durable actor may wait for. It never fails a test. */
+const OTHER_RESOURCES = /^(FSREQCALLBACK|HTTPCLIENTREQUEST|PIPECONNECT|PBKDF2|SCRYPT|ZLIB)/;
+
 /**
  * Fails the test when a simulated node's actor waits for a real timer or real I/O, which never
  * completes in simulated time. Microtasks and simulated timers are allowed.
  */
 export class RealIoDetector {
+  /** Describes the latest real work that the node started, even if no tracked actor waits for it. */
+  lastResource: string | undefined;
   readonly #node: EndpointId;
   readonly #onFailure: (finding: Finding) => void;
   readonly #actors = new Set<AnyActorRef>();
@@ -48,6 +53,7 @@ export class RealIoDetector {
    */
   readonly reportAsyncResource = (kind: string): void => {
     const resource = RESOURCE_DESCRIPTIONS.find(([prefix]) => kind.startsWith(prefix))?.[1];
+    if (resource || OTHER_RESOURCES.test(kind)) this.lastResource = resource ?? 'real I/O';
     const actor = [...this.#actors].at(-1);
     if (!resource || !actor) return; // The resource is harmless, or no actor can be waiting for it.
     this.#onFailure(

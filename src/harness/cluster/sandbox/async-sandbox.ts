@@ -25,6 +25,7 @@ const process: NodeJS.Process & { _tickCallback?(): void } = runInThisContext('p
 /** Async resource types that complete before the next timer or I/O event. */
 const MICROTASK_TYPES = new Set(['PROMISE', 'TickObject', 'Microtask']);
 
+let patchedSetTimeout: unknown;
 let hasMicrotasks = false;
 /** Real asynchronous work that nodes started since the last call to `drainNodeMicrotasks`. */
 const startedResources: { sandbox: Sandbox; kind: string }[] = [];
@@ -52,9 +53,15 @@ export function enableAsyncSandboxes(): void {
   hook.enable();
 }
 
+/** Installs the fakes again if a test has enabled its own fake timers since. */
+export function restoreFakes(): void {
+  if (setTimeout !== patchedSetTimeout) installFakes();
+}
+
 function installFakes(): void {
   installGlobalFakes();
   installBuiltinModuleFakes();
+  patchedSetTimeout = setTimeout;
 }
 
 /**
@@ -75,6 +82,9 @@ function interceptRejections(): void {
 
 // Patch at load time, so that modules that load later and capture these functions get the fakes.
 installFakes();
+
+/** Waits until the microtask queue is empty, even if Jest's fake timers have replaced `nextTick`. */
+export const waitForTick = () => new Promise((resolve) => process.nextTick(resolve));
 
 /** Returns whether node code may have pending microtasks. */
 export function hasNodeMicrotasks(): boolean {
