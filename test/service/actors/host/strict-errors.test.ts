@@ -106,7 +106,7 @@ test('the rejection of an async action is only logged', async () => {
   const fixture = await run(createPayment({ entry: async () => fail() }));
   expect([fixture.view('a').status, fixture.logs]).toEqual([
     'active',
-    ['a: Action failed: declined'],
+    [expect.stringMatching(/^a: Action failed: declined\n +at /)],
   ]);
 });
 

@@ -14,7 +14,9 @@ test('an uncaught error fails only the actor that caused it', () => {
   const { logged, ...actors } = JSON.parse(stdout);
   const failed = 'and stays failed until you retry or delete it';
   expect(logged.map((text: string) => text.split('\n')[0])).toEqual([
+    expect.stringMatching(/^promise: Uncaught error in .*: rejected$/),
     `promise: Actor failed in state "promise" ${failed}: Error: rejected`,
+    expect.stringMatching(/^timer: Uncaught error in .*: thrown late$/),
     `timer: Actor failed in state "timer" ${failed}: Error: thrown late`,
     'action: Action failed: not awaited',
   ]);

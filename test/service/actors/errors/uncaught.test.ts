@@ -1,0 +1,41 @@
+import { expect, test } from '@jest/globals';
+import { startActors } from 'maelstate/testing';
+import { type AnyActorLogic, createMachine, fromCallback, fromPromise } from 'xstate';
+
+const throwing = (create: () => unknown) => () => {
+  throw create();
+};
+
+/** Returns the log of actors that invoke each logic and handle its error. */
+async function readLog(sources: AnyActorLogic[], actorCount = 1) {
+  const invoke = sources.map((src) => ({ invoke: { src, onError: {} } }));
+  const actors = startActors(
+    createMachine({ type: 'parallel', states: Object.fromEntries(invoke.entries()) }),
+  );
+  for (let id = 0; id < actorCount; id++) await actors.start(`a${id}`);
+  await actors.pass(100);
+  return actors.logs.filter((line) => /^a\d/.test(line));
+}
+
+test.each<[string, unknown, RegExp]>([
+  ['an error', Object.assign(new Error('refused'), { input: 'secret' }), /: refused\n +at /],
+  ['an error without a message', new AggregateError(['secret']), /: AggregateError\n +at /],
+  ['an object', { message: 'refused', input: 'secret' }, /: refused$/],
+  ['a string', 'Cookie: secret', /: Cookie: \(hidden\)$/],
+  ['null', null, /: null$/],
+])('the log has only the masked message and the stack of %s', async (_, thrown, pattern) => {
+  const lines = await readLog([fromCallback(throwing(() => thrown))]);
+  expect(lines).toEqual([expect.stringMatching(pattern)]);
+  expect(lines[0]).not.toContain('secret');
+});
+
+test('uncaught errors are rate-limited for each invocation, even if their messages differ', async () => {
+  const names = ['feed', 'mail'];
+  const sources = names.map((name) => fromCallback(throwing(() => `${name} ${Math.random()}`)));
+  const lines = await readLog(sources, 20);
+  expect(names.map((name) => lines.filter((line) => line.includes(name)).length)).toEqual([11, 11]);
+});
+
+test('a promise creator that throws into onError is not logged', async () => {
+  expect(await readLog([fromPromise(throwing(() => new Error('declined')))])).toEqual([]);
+});
