@@ -144,6 +144,17 @@ test.each(
   },
 );
 
+test('a waiting actor fails if its timer causes crashes once it can resume', async () => {
+  const supervisor = new Supervisor();
+  const { fixture } = supervisor;
+  await supervisor.add('bad', 'timer', 0);
+  const stored = fixture.disk.get('bad')!;
+  fixture.put('bad', { ...stored, version: stored.version + 1, waits: 'Waiting for a fix' });
+  await supervisor.end('deployment');
+  await supervisor.run(60_000, () => supervisor.failed.length > 0);
+  expect(supervisor.failed).toEqual(['bad']);
+});
+
 test.each([
   [{ a: 300 }],
   [{ a: 3000 }],
