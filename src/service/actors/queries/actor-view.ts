@@ -15,7 +15,7 @@ type Snapshot = Omit<PersistedActorSnapshot, 'sessionId' | 'children'>;
 /**
  * Converts a snapshot to the JSON that clients receive.
  *
- * @param waits The reason that the actor is blocked on a migration, if it is.
+ * @param waits The reason that the actor is waiting, if it is.
  */
 export function toActorView(
   machine: AnyStateMachine,

@@ -15,7 +15,7 @@ export interface ActorView {
   tags?: readonly string[];
   output?: Json;
   error?: string;
-  /** Why the actor is blocked on a migration, and how to fix it. */
+  /** Why the actor has the status `waiting`, and how to fix it. */
   waits?: string;
 }
 

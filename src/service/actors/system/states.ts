@@ -31,7 +31,7 @@ export function getStateTags(
 }
 
 /**
- * Returns an actor's XState status, or `waiting` if it is active but cannot be migrated to this
+ * Returns an actor's XState status, or `waiting` if it is active but cannot continue on this
  * machine.
  */
 export function getActorStatus(

@@ -25,7 +25,7 @@ export const CONSOLE_PAGE_SIZE = 50;
 /** The statuses other than `error` that need attention, each with the text for its heading. */
 const ATTENTION_REASONS = {
   stuck: 'stuck: an invocation has run for 10 minutes or reached its fifth attempt',
-  waiting: 'waiting: cannot migrate to this version of the machine',
+  waiting: 'waiting: cannot continue on this version of the machine',
 };
 
 interface ActorOverviewProps {

@@ -117,7 +117,7 @@ test('an actor in a removed state is listed as waiting and resumes after a rollb
     'Waiting for a machine version',
   );
   await expect(fixture.retry('42')).rejects.toThrow(
-    'has not failed. Its status is "waiting" (blocked on a migration from state "paying")',
+    'has not failed. Its status is "waiting" (blocked in state "paying")',
   );
   for (const filter of [{ status: 'waiting' }, { state: 'paying' }]) {
     expect(await listActors(machine, fixture.disk, filter, fixture.now)).toEqual({
