@@ -19,6 +19,10 @@ const RESOURCE_DESCRIPTIONS = [
   ['WORKER', 'a worker thread'],
 ] as const;
 
+/** Describes a Node.js async resource type, or returns `undefined` if the resource is harmless. */
+export const describeAsyncResource = (kind: string): string | undefined =>
+  RESOURCE_DESCRIPTIONS.find(([prefix]) => kind.startsWith(prefix))?.[1];
+
 /** More real work that a durable actor may wait for. It never fails a test. */
 const OTHER_RESOURCES = /^(FSREQCALLBACK|HTTPCLIENTREQUEST|PIPECONNECT|PBKDF2|SCRYPT|ZLIB)/;
 
@@ -52,7 +56,7 @@ export class RealIoDetector {
    * type.
    */
   readonly reportAsyncResource = (kind: string): void => {
-    const resource = RESOURCE_DESCRIPTIONS.find(([prefix]) => kind.startsWith(prefix))?.[1];
+    const resource = describeAsyncResource(kind);
     if (resource || OTHER_RESOURCES.test(kind)) this.lastResource = resource ?? 'real I/O';
     const actor = [...this.#actors].at(-1);
     if (!resource || !actor) return; // The resource is harmless, or no actor can be waiting for it.

@@ -5,6 +5,7 @@ import { installBuiltinModuleFakes } from './builtin-module-fakes.ts';
 import { patchFunction } from './patch-function.ts';
 import { installGlobalFakes } from './global-fakes.ts';
 import { setSandboxContext, type Sandbox } from './sandbox.ts';
+import { watchStdout } from './stdout-watch.ts';
 
 /**
  * The key of the `AsyncLocalStorage` that all copies of this module share, because Node.js
@@ -35,6 +36,7 @@ const hook = asyncHooks.createHook({
     const sandbox = sandboxStorage.getStore();
     if (!sandbox) return;
     hasMicrotasks = true;
+    sandbox.onAsyncResource?.(kind);
     if (!MICROTASK_TYPES.has(kind)) startedResources.push({ sandbox, kind });
   },
   promiseResolve() {
@@ -47,6 +49,7 @@ const hook = asyncHooks.createHook({
  * runs after an `await`. All other code still gets the real implementations.
  */
 export function enableAsyncSandboxes(): void {
+  watchStdout();
   // Patch again in case other code, such as a test's fake timers, replaced the functions.
   installFakes();
   interceptRejections();

@@ -24,6 +24,8 @@ export interface Sandbox {
    * Called when node code starts real asynchronous work. `kind` is the Node.js async resource type.
    */
   onOutsideWork?(kind: string): void;
+  /** Like `onOutsideWork`, but includes promises, and is called while the code is still on the stack. */
+  onAsyncResource?: ((kind: string) => void) | undefined;
 }
 
 /** Tracks which node's code is running. This is a subset of the `AsyncLocalStorage` interface. */
