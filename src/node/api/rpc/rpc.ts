@@ -39,7 +39,8 @@ export interface RpcContext extends Required<RpcInput> {
 
 /**
  * Actor logic that sends one request to another node or a service and waits for the reply. Its
- * output is the reply's body. On an error reply or a timeout, it fails with an `RpcError`.
+ * input is an `RpcInput`, and its output is the reply's body. On an error reply or a timeout, it
+ * fails with an `RpcError`.
  *
  * The actor doesn't retry. A reply that arrives after the actor has stopped is logged and ignored.
  *

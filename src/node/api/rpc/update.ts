@@ -35,8 +35,8 @@ export interface UpdateContext extends UpdateInput {
 
 /**
  * Actor logic that atomically updates a key in a key-value service, using a read and
- * compare-and-set loop. It retries if another writer changes the value first. Its output is the new
- * value.
+ * compare-and-set loop. It retries if another writer changes the value first. Its input is an
+ * `UpdateInput`, and its output is the new value.
  *
  * If a request fails for any other reason, the actor fails with that `RpcError`. It doesn't retry
  * after an indefinite error such as `timeout`, because the write may have been applied.
