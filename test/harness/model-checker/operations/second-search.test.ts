@@ -1,7 +1,14 @@
 import { expect, it } from '@jest/globals';
-import { defineProtocol, reply, request, Type } from 'maelstate';
-import { defineWorkload, linearizable, oneRequest, REFUSED, replyOf } from 'maelstate/workload';
-import { assign, setup } from 'xstate';
+import { defineProtocol, reply, replyTo, request, Type } from 'maelstate';
+import {
+  defineWorkload,
+  linearizable,
+  oneRequest,
+  REFUSED,
+  replyOf,
+  Suspicion,
+} from 'maelstate/workload';
+import { assign, raise, setup } from 'xstate';
 import { modelCheckMachine } from '../model-check-machine.ts';
 
 const fields = { key: Type.Number(), value: Type.Number() };
@@ -48,19 +55,19 @@ const workload = defineWorkload({
     }),
 });
 
+const schemas = defineProtocol({
+  put: request(fields),
+  get: request({ key: fields.key }, { value: fields.value }),
+});
+
 const store = assign(({ context, event: { body } }: any) => ({
   ...context,
   [body.key]: body.value,
 }));
 
 /** Checks a node that takes the transition `overwrite` for a key that already has a value. */
-function check(overwrite: object, bounds = {}) {
-  const node = setup({
-    schemas: defineProtocol({
-      put: request(fields),
-      get: request({ key: fields.key }, { value: fields.value }),
-    }),
-  }).createMachine({
+function check(overwrite: object, bounds = {}, changes: Partial<typeof workload> = {}) {
+  const node = setup({ schemas }).createMachine({
     context: { ticks: 0 },
     initial: 'idle',
     states: {
@@ -80,7 +87,11 @@ function check(overwrite: object, bounds = {}) {
       },
     },
   } as never);
-  return modelCheckMachine(node, workload, { nodeCount: 1, operations: 3, ...bounds });
+  return modelCheckMachine(
+    node,
+    { ...workload, ...changes },
+    { nodeCount: 1, operations: 3, ...bounds },
+  );
 }
 
 const correct = { actions: [store, reply()] };
@@ -113,4 +124,83 @@ it.each([
   const { end, warnings, operations } = await check(overwrite, bounds);
   expect([end, operations.join().includes('"key":1')]).toEqual(['complete', true]);
   expect(warnings).toEqual([expect.stringContaining(operations.join('; '))]);
+});
+
+/** Requires a read to return at least the highest value that was acknowledged before it began. */
+function createCheckpointChecker() {
+  const [saved, floors] = [new Map(), new Map()];
+  const stale = new Suspicion('stale', 'A read returned an old checkpoint.');
+  return {
+    begin: (operation: any) => void floors.set(operation, saved.get(operation.asked.key) ?? 0),
+    end(operation: any) {
+      const { f, asked, completion } = operation;
+      if (completion?.type !== 'ok') return;
+      if (f === 'put') saved.set(asked.key, Math.max(asked.value, saved.get(asked.key) ?? 0));
+      else if (completion.value < floors.get(operation)) stale.add({});
+    },
+    conclude: () => ({ findings: [stale] }),
+  };
+}
+
+it.each([3, 4])(
+  "with %i operations, a violation that reorders one worker's writes is only a warning",
+  async (operations) => {
+    const changes = { createChecker: createCheckpointChecker };
+    expect(await check(correct, { operations }, changes)).toMatchObject({
+      end: 'complete',
+      warnings: [expect.stringContaining('only by reordering')],
+    });
+    expect((await check({ actions: reply() }, { operations }, changes)).end).toBe('problem');
+  },
+);
+
+it.each([
+  ['one worker generates', 'complete', (worker: number) => 10 * worker],
+  ['every worker generates', 'problem', () => 0],
+])('a race between writes that %s ends the search as %s', async (_, expected, getFirstKey) => {
+  // The node saves a copy of all keys after a delay, so it loses an overlapping write to another key.
+  const node = setup({ schemas }).createMachine({
+    context: { values: {} },
+    on: {
+      put: {
+        actions: raise(
+          ({ context, event }: any) => {
+            const { key, value } = event.body;
+            // Only the keys of the first worker share a copy.
+            const values = key < 10 && { ...context.values, [key]: value };
+            return { type: 'saved', request: event, values };
+          },
+          { delay: 10 },
+        ),
+      },
+      saved: {
+        actions: [
+          assign({ values: ({ context, event }: any) => event.values || context.values }),
+          replyTo(({ event }: any) => event.request),
+        ],
+      },
+      get: {
+        actions: reply(({ context, event }: any) => ({
+          value: context.values[event.body.key] ?? 0,
+        })),
+      },
+    },
+  } as never);
+  const createSource = () => {
+    let count = 0;
+    return {
+      next(worker: number) {
+        const key = getFirstKey(worker) + (Math.floor(count / 2) % 2);
+        return count++ % 2
+          ? { f: 'get', value: { key } }
+          : { f: 'put', value: { key, value: count } };
+      },
+    };
+  };
+  const bounds = { nodeCount: 1, operations: 3 };
+  const { end, warnings } = await modelCheckMachine(node, { ...workload, createSource }, bounds);
+  expect([end, warnings.join().includes('overlapping')]).toEqual([
+    expected,
+    expected === 'complete',
+  ]);
 });
