@@ -114,3 +114,46 @@ test('a number in the summary is shown, and simulate() returns the figures uncha
   expect(summary).toMatch(/jobs +7/);
   expect(results.workload['total']).toBe(7n);
 });
+
+test('evidence is printed as text, and stays in the results as the checker gave it', async () => {
+  const evidence = { asks: [{ price: 1 }], why: 'a bid exceeds an ask', precededBy: 3 };
+  const finding = new Suspicion('crossed', 'The order book is crossed.');
+  finding.add(evidence as never);
+  const { summary, results } = await runSimulation({ result: { findings: [finding] } });
+  expect(results.findings[0]?.evidence).toEqual([evidence]);
+  expect(summary).toMatch(/crossed\. 3[^]*a bid exceeds an ask\s+\{"price":1\}/);
+});
+
+test.each([
+  ['invalid', false],
+  ['valid', true],
+  ['fail', 'unknown'],
+  ['false', 'unknown'],
+  [0, 'unknown'],
+  [undefined, true],
+])('a finding with the verdict %j makes the result %s', async (verdict, expected) => {
+  const finding = { type: 'lost', maelstrom: verdict, strict: verdict, count: 1, evidence: [] };
+  const { results } = await runSimulation({ result: { findings: [finding] } });
+  expect([results['valid?'], results['strictly-valid?']]).toEqual([expected, expected]);
+  expect(results.findings[0]?.problem.includes('A verdict must be')).toBe(verdict !== undefined);
+});
+
+test('a workload can be an instance of a class whose getters use private fields', async () => {
+  class Wrapper {
+    readonly #base = createWorkload({});
+    static {
+      for (const key of Object.keys(createWorkload({}))) {
+        if (key === 'createJudge') continue;
+        Object.defineProperty(this.prototype, key, {
+          get(this: Wrapper) {
+            return Reflect.get(this.#base, key);
+          },
+        });
+      }
+    }
+  }
+  const options = { node, workload: new Wrapper() as never, nodeCount: 1 };
+  const { results } = await simulate({ ...options, timeLimit: 0.2, rate: 50, seed: 1 });
+  expect(results).toEqual((await runSimulation({})).results);
+  expect((await verify({ ...options, operations: 1 })).complete).toBe(true);
+});
