@@ -1,7 +1,16 @@
 import { describe, expect, it } from '@jest/globals';
+import { simulate, verify } from 'maelstate/testing';
 import { type AnyStateMachine, assign, createMachine, emit, raise, setup } from 'xstate';
 import { fast } from '../../../../src/fast.ts';
-import { defineProtocol, message, reply, replyTo, request, rpc } from '../../../../src/index.ts';
+import {
+  defineProtocol,
+  Json,
+  message,
+  reply,
+  replyTo,
+  request,
+  rpc,
+} from '../../../../src/index.ts';
 import { toNodeDefinition } from '../../../../src/node/api/define-node.ts';
 import { NodeHost } from '../../../../src/node/runtime/host/node-host.ts';
 
@@ -45,7 +54,7 @@ describe.each([
     ['body is null', onGo(send('n1', null), reply())],
     ['circular structure', onGo(send('n1', circular), reply())],
     ['dest is null', { entry: [send(null), send('n1')] }],
-    ['cannot send "go"', { invoke: { src: rpc, input: { body: { type: 'go' } } } }],
+    ['body is undefined', { invoke: { src: rpc, input: { dest: 'n1' } } }],
     ['reply() takes a function', onGo(reply({} as never))],
     ['replyTo() takes a function', onGo(replyTo({} as never))],
   ])('fails the node and sends nothing more: %s', (reason, config) => {
@@ -85,4 +94,27 @@ describe.each([
       expect(String(failures).includes('node_modules')).toBe(isService);
     },
   );
+});
+
+it.each([undefined, null, 1])('an rpc whose dest is %s warns once and times out', async (dest) => {
+  const node: any = setup({
+    schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }) }),
+  }).createMachine({
+    invoke: [1, 2].map((timeoutMs) => ({
+      src: rpc,
+      input: { dest, body: { type: 'hello' }, timeoutMs },
+      onError: { actions: emit(({ event }: any) => ({ type: 'log', text: event.error.reason })) },
+    })),
+    on: { echo: { actions: reply(({ event }: any) => ({ echo: event.body.echo })) } },
+  } as never);
+  const test = { node, workload: 'echo', nodeCount: 1 } as const;
+  const { valid, logs, messages } = await simulate({ ...test, timeLimit: 1, rate: 20, seed: 1 });
+  expect(valid).toBe(true);
+  expect(logs.map(({ text }) => text)).toEqual([
+    expect.stringContaining(`dest is ${dest}`),
+    'timeout',
+    'timeout',
+  ]);
+  expect(messages.filter(({ body }) => body.type === 'hello')).toEqual([]);
+  expect((await verify({ ...test, operations: 1 })).complete).toBe(true);
 });
