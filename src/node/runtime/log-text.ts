@@ -22,8 +22,8 @@ const STACK_FRAME = /\n(?= {4,}at )/;
  * Escapes a message that may contain text from clients, such as an actor ID, so that the text cannot
  * forge a log entry. Only the indented frames of a stack trace stay on separate lines.
  */
-export function escapeLogMessage(text: string): string {
-  return text
+export function escapeLogMessage(text: unknown): string {
+  return String(text)
     .split(STACK_FRAME)
     .map((line) => escapeControlCharacters(line))
     .join('\n');
