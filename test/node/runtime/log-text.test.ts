@@ -7,6 +7,7 @@ import {
   parseStderrWarning,
 } from '../../../src/node/runtime/stderr-format.ts';
 import { createActionLogger } from '../../../src/node/runtime/log-text.ts';
+import { maskLogged } from '../../../src/service/actors/history/mask-logged.ts';
 import fc from '../../support/fast-check.ts';
 
 function print(...values: unknown[]): string {
@@ -54,6 +55,7 @@ const httpError = Object.assign(new Error('visible'), { headers: new Headers(hea
 
 it.each<[string, unknown]>([
   ['a nested property', { card: { pin: 'secret', name: 'visible' } }],
+  ['a nested error event', [{ type: 'xstate.error.actor.pay', error: headers }]],
   ['a map', new Map(Object.entries(new Account()))],
   ['a class instance', [new Account()]],
   ['a class instance in an error', httpError],
@@ -87,4 +89,28 @@ it('a durable actor masks the parts of a rejection value that it logs', async ()
     "1: { Authorization: '(hidden)', accept: 'visible' }",
     '1: {"headers":{"Authorization":"(hidden)","accept":"visible"}}',
   ]);
+});
+
+it('masking reads plain data without secrets only once', () => {
+  let reads = 0;
+  const item = {
+    createdAt: new Date(0),
+    get count() {
+      return ++reads;
+    },
+  };
+  maskLogged({ items: [item, item] }, ['pin'], false);
+  expect(reads).toBe(1);
+});
+
+it('a bare log() prints the context and the event, without their redacted properties', async () => {
+  const actors = startActors({
+    default: createMachine({ context: { pin: 1, total: 2 }, on: { pay: { actions: log() } } }),
+    redact: ['pin'],
+  });
+  await actors.send('1', { type: 'pay', pin: 3, card: 4 });
+  await actors.pass(10);
+  expect(actors.logs).toContain(
+    "1: { context: { pin: '(hidden)', total: 2 }, event: { type: 'pay', pin: '(hidden)', card: 4 } }",
+  );
 });
