@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
-import { setup } from 'xstate';
+import { fromPromise, setup } from 'xstate';
 import { Random } from '../../../../src/harness/cluster/time/random.ts';
 import { listVersionsToRegister } from '../../../../src/service/actors/migration/versions/marker-version.ts';
 import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions/versions.ts';
@@ -57,6 +57,34 @@ test.each([
 ])('if a running timer %s, its actor is %s', async (_, outcome, old, next) => {
   expect((await deploy(trial(old), trial(next)))[0]).toBe(outcome);
 });
+
+test.each<[string, string, string[], any]>([
+  ['nothing else', 'active', ['email', 'email'], {}],
+  ['an entry action', 'waiting', [], { state: { entry: 'charge' } }],
+  ['an exit action', 'waiting', [], { state: { exit: 'charge' } }],
+  ['an invocation', 'waiting', [], { state: { invoke: { src: 'work' } } }],
+  ['a child state', 'waiting', [], { state: { initial: 'paid', states: { paid: {} } } }],
+  ['another action', 'waiting', [], { actions: ['email', 'charge'] }],
+  ['an entry that cancels it', 'active', [], { renamed: { 'open.after.3000': null } }],
+])(
+  'if a reminder starts to repeat with a new delay and %s, its actor is %s',
+  async (_, status, expected, { state, actions = 'email', renamed }) => {
+    const effects: string[] = [];
+    const plan = (after: object): any =>
+      setup({
+        actions: { email: () => effects.push('email'), charge: () => effects.push('charge') },
+        actors: { work: fromPromise(async () => {}) },
+      }).createMachine({ id: 'plan', initial: 'open', states: { open: { ...state, after } } });
+    const plans: any = startActors(plan({ 3000: reminder }));
+    await plans.start('1');
+    await plans.pass(100);
+    effects.length = 0;
+    const next = plan({ 7000: { target: 'open', reenter: true, actions } });
+    await plans.restart({ default: next, renamed });
+    await plans.pass(12_000);
+    expect([(await plans.get('1')).status, effects]).toEqual([status, expected]);
+  },
+);
 
 const parent = (child: any) =>
   setup({ actors: { child } }).createMachine({ invoke: { src: 'child' } });
