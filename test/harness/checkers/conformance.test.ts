@@ -56,6 +56,9 @@ const warnings: Record<string, string[]> = {
   ],
 };
 
+/** An assertion in Maelstrom failed for this test, so the recording contains only the verdict. */
+const UNCHECKED_TEST = 'txn-list-append: elements-never-appended';
+
 /** Size limit for a test's diagrams, so that the report opens quickly even after a long test. */
 const MAX_DIAGRAM_BYTES = 200_000;
 
@@ -68,15 +71,10 @@ describe('check returns the same result as Maelstrom for a recorded test', () =>
     const { recorded } = test;
     const ours = check(test);
     expect(ours['valid?']).toBe(recorded['valid?']);
-    // If a Maelstrom assertion failed, the recording contains only the verdict.
-    const { workload = recorded, stats = ours.stats, availability = ours.availability } = recorded;
-    expect(ours.stats).toEqual(stats);
-    expect(ours.availability).toEqual({
-      'valid?': availability['valid?'],
-      'ok-fraction': closeTo(availability['ok-fraction']),
-    });
-    expect(ours.workload['valid?']).toBe(workload['valid?']);
-    expect(workload).toMatchObject(getSharedStats(test, ours.workload, workload));
+    const expected =
+      title === UNCHECKED_TEST ? { workload: { 'valid?': 'unknown' } } : getExpectedResults(test);
+    const actual = { ...ours, workload: pick(toRecordedFormat(ours.workload), expected.workload) };
+    expect(pick(actual, expected)).toEqual(expected);
     // For registers, Maelstrom's version order hides some cycles. They occur alongside cycles that
     // it reports, so they are compared only for the tests listed in `warnings`.
     const isCounted = title in warnings || test.workload !== 'txn-rw-register';
@@ -125,45 +123,75 @@ describe("check returns Maelstrom's verdict for each consistency model", () => {
 describe('check on small histories recorded with Maelstrom 0.2.5', () => {
   const directory = mkdtempSync(join(tmpdir(), 'small-'));
   afterAll(() => rmSync(directory, { recursive: true }));
-  const lines = readFileSync(join(import.meta.dirname, '../conformance/small.ndjson'), 'utf8');
-  const histories = lines
+  const read = (name: string) =>
+    readFileSync(join(import.meta.dirname, '../conformance', name), 'utf8');
+  const histories = read('small.ndjson')
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line));
 
   it("returns Maelstrom's verdict except for intentional differences", () => {
     const file = join(directory, 'history.ndjson');
-    const differing = histories.filter(({ workload, availability, consistencyModel, ...entry }) => {
-      // A history can also be saved as a single JSON array.
-      writeFileSync(file, entry.history.length > 0 ? JSON.stringify(entry.history) : '');
-      const settings = consistencyModel && { consistencyModels: [consistencyModel] };
-      const results = check(
-        { ...entry, workload, file, recorded: { test: { availability } } },
-        settings,
-      );
-      return results['valid?'] !== entry.valid;
-    });
+    const differing = histories.flatMap(
+      ({ workload, availability, consistencyModel, ...entry }) => {
+        // A history can also be saved as a single JSON array.
+        writeFileSync(file, entry.history.length > 0 ? JSON.stringify(entry.history) : '');
+        const settings = consistencyModel && { consistencyModels: [consistencyModel] };
+        const results = check(
+          { ...entry, workload, file, recorded: { test: { availability } } },
+          settings,
+        );
+        return results['valid?'] === entry.valid ? [] : { ...entry, ours: results['valid?'] };
+      },
+    );
     expect(histories).toHaveLength(245);
     expect(differing.filter(({ moot }) => !moot).map(({ name }) => name)).toEqual([]);
+    expect(Object.fromEntries(differing.map(({ name, ours }) => [name, ours]))).toEqual(
+      JSON.parse(read('small-differences.json')),
+    );
   });
 });
 
 /** Recorded numbers have six decimal places. */
 const closeTo = (value: number) => expect.closeTo(value, 6);
 
-/** Result fields that depend on which cycle the search finds first. */
-const searchDependentFields = new Set(['anomaly-types', 'not', 'also-not']);
+/** These fields depend on which cycle the search finds first. */
+const cycleFields = ['anomaly-types', 'anomaly-counts', 'not', 'also-not'];
 
-/** Returns the result fields that Maelstrom also reports, converted to the recorded format. */
-function getSharedStats(
-  { workload }: RecordedTest,
-  ours: Record<string, any>,
-  theirs: Record<string, any>,
-): Record<string, any> {
-  const names = Object.keys(ours).filter(
-    (name) => name in theirs && !(workload.startsWith('txn') && searchDependentFields.has(name)),
+/** The recorded fields that we don't report, or that can't be compared. All others must be equal. */
+const skippedFields: Record<string, string[]> = {
+  broadcast: ['duplicated', 'duplicated-count'],
+  echo: ['errors'],
+  'g-counter': ['errors'],
+  'g-set': ['duplicated', 'duplicated-count'],
+  kafka: ['counts', 'error', 'error-types', 'info-txn-causes', 'unseen', 'worst-realtime-lag'],
+  'pn-counter': ['errors'],
+  'txn-list-append': cycleFields,
+  'txn-rw-register': cycleFields,
+  'unique-ids': ['error', 'range'],
+};
+
+function getExpectedResults(test: RecordedTest) {
+  const { stats, availability, workload } = test.recorded;
+  const fields = Object.entries(workload).filter(
+    ([name]) => !skippedFields[test.workload]?.includes(name),
   );
-  const stats = Object.fromEntries(names.map((name) => [name, ours[name]]));
+  return {
+    stats,
+    availability: {
+      'valid?': availability['valid?'],
+      'ok-fraction': closeTo(availability['ok-fraction']),
+    },
+    workload: Object.fromEntries(fields),
+  };
+}
+
+/** Returns the fields of `ours` that `expected` has. */
+const pick = (ours: Record<string, unknown>, expected: object) =>
+  mapEntries(expected, (name) => [name, ours[name]]);
+
+function toRecordedFormat(workload: Record<string, any>): Record<string, any> {
+  const stats = { ...workload };
   const { results, duplicated } = stats;
   if (results) stats.results = mapEntries(results, (key, result) => [key, result['valid?']]);
   // Maelstrom prints an array ID with a space after each comma.
