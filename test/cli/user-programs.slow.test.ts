@@ -33,12 +33,18 @@ const EXPLORE = 'explore --node-count 1 --time-limit 3 --runs 1 --jobs 1 --seed 
 
 it('replays the counterexample of a node that is exported by name', async () => {
   writeNode('named.ts', '{ id: 1 }');
-  await lab('verify -w unique-ids --bin named.ts --node-count 1 -o named.txt');
+  const search = await lab('verify -w unique-ids --bin named.ts --node-count 1 -o named.txt');
+  expect(search).toMatchObject({ status: 1, stdout: expect.stringContaining('INVALID') });
   const page = await lab('play -w unique-ids --bin named.ts --script named.txt -o page.html');
   expect(page).toMatchObject({ status: 0, stderr: '' });
+  const runTest = () =>
+    runShell(`"${process.execPath}" --import maelstate/typescript named.test.ts`);
+  expect(await runTest()).toMatchObject({
+    status: 1,
+    stdout: expect.stringContaining('(duplicated)'),
+  });
   writeNode('named.ts', '{ id: n }');
-  const test = await runShell(`"${process.execPath}" --import maelstate/typescript named.test.ts`);
-  expect(test).toMatchObject({ status: 0 });
+  expect(await runTest()).toMatchObject({ status: 0 });
 });
 
 it('explore shows progress and stops when --shrink-time runs out', async () => {
