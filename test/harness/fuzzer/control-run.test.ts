@@ -52,9 +52,7 @@ it('the control run attributes a lost value to the responsible kill when there a
     expect.stringMatching(
       /^Value \d+ never reached .*: only n1 had the value, and it was killed at 1\.00 s$/,
     ),
-    expect.stringMatching(
-      /^Without the kill of n1 at 1\.00 s, (all \d+ values reached all 3 nodes|this does not happen)$/,
-    ),
+    'Without the kill of n1 at 1.00 s, this does not happen',
   ]);
 });
 
