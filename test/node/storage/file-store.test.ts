@@ -18,6 +18,7 @@ import { explainFileError } from '../../../src/node/storage/files.ts';
 import { encodeBatch } from '../../../src/node/storage/format.ts';
 import { FileStore } from '../../../src/node/storage/file-store.ts';
 import type { Batch } from '../../../src/node/storage/store.ts';
+import { isLinux, describeOnLinux } from '../../support/platform.ts';
 
 /**
  * Creates a data directory for one test, with a store factory and the messages that the stores log.
@@ -230,10 +231,10 @@ describe('FileStore', () => {
     other.close();
     first.close();
     const child = spawn('sleep', ['60']);
-    const started = readFileSync(`/proc/${child.pid}/stat`, 'latin1')
-      .split(') ')[1]
-      ?.split(' ')[19];
-    writeFileSync(lock, `${child.pid} ${started}`);
+    // Only on Linux does a lock also identify the process by its start time.
+    const stat = isLinux ? readFileSync(`/proc/${child.pid}/stat`, 'latin1') : '';
+    const started = stat.split(') ')[1]?.split(' ')[19] ?? '';
+    writeFileSync(lock, `${child.pid} ${started}`.trim());
     expect(() => store().open('n0')).toThrow(
       `${join(folder, 'n0')} is locked by process ${child.pid}.`,
     );
@@ -241,7 +242,7 @@ describe('FileStore', () => {
     await once(child, 'exit');
     const successor = store();
     expect(() => successor.open('n0')).not.toThrow();
-    expect(readFileSync(lock, 'utf8')).toMatch(new RegExp(`^${process.pid} `));
+    expect(readFileSync(lock, 'utf8').split(' ')[0]).toBe(String(process.pid));
     successor.close();
   });
 
@@ -263,15 +264,17 @@ describe('FileStore', () => {
     expect(await write(full, { records: ['1'] })).toMatch(/Cannot write to \S*n1\/log/);
   });
 
-  it.each([
-    [
-      '/proc/nodes',
-      /^Cannot write to \/proc\/nodes: the directory does not exist or cannot be created.* \(ENOENT\)$/,
-    ],
-    ['/sys/nodes', /^Cannot write to \/sys\/nodes: .*(permission denied|read-only)/], // root can get either error
-  ])('throws for the unwritable directory %s', (folder, problem) => {
-    const unwritableStore = new FileStore(folder, { name: 'g-set' }, () => {});
-    expect(() => unwritableStore.open('n0')).toThrow(problem);
+  describeOnLinux('on Linux', () => {
+    it.each([
+      [
+        '/proc/nodes',
+        /^Cannot write to \/proc\/nodes: the directory does not exist or cannot be created.* \(ENOENT\)$/,
+      ],
+      ['/sys/nodes', /^Cannot write to \/sys\/nodes: .*(permission denied|read-only)/], // root can get either error
+    ])('throws for the unwritable directory %s', (folder, problem) => {
+      const unwritableStore = new FileStore(folder, { name: 'g-set' }, () => {});
+      expect(() => unwritableStore.open('n0')).toThrow(problem);
+    });
   });
 
   it('rejects a log that another type of node wrote', () => {

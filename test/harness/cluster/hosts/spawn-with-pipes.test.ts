@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { spawnWithPipes } from '../../../../src/harness/cluster/hosts/spawn-with-pipes.ts';
+import { describeOnLinux } from '../../../support/platform.ts';
 
 /** Runs a program with one line of input, and returns its stdout and stderr. */
 function run(bin: string, ...args: string[]): Promise<string[]> {
@@ -15,9 +16,11 @@ function run(bin: string, ...args: string[]): Promise<string[]> {
 }
 
 describe('spawnWithPipes', () => {
-  it('lets a process open its standard streams by name', async () => {
-    const script = 'read -r a </dev/stdin; echo "$a" >/dev/stdout; echo log >/dev/stderr';
-    expect(await run('/bin/sh', '-c', script)).toEqual(['hello\n', 'log\n']);
+  describeOnLinux('on Linux', () => {
+    it('lets a process open its standard streams by name', async () => {
+      const script = 'read -r a </dev/stdin; echo "$a" >/dev/stdout; echo log >/dev/stderr';
+      expect(await run('/bin/sh', '-c', script)).toEqual(['hello\n', 'log\n']);
+    });
   });
 
   it('waits for output that is written after the process exits', async () => {
