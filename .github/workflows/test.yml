@@ -26,6 +26,18 @@ jobs:
           cache: npm
       - run: .ci/run
 
+  # Only the default suite, because .ci/run and some slow tests need Linux.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: '24'
+          cache: npm
+      - run: npm cit
+
   slow:
     runs-on: ubuntu-latest
     timeout-minutes: 120
