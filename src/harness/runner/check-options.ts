@@ -44,6 +44,11 @@ export function checkOptions(options: TestOptions, isSimulated: boolean): void {
     if (needs.includes('simulation') && !isSimulated) {
       throw new UsageError(`The ${kind} fault is available only in simulation. Add --simulate.`);
     }
+    if (kind === 'pause' && !isSimulated && process.platform === 'win32') {
+      throw new UsageError(
+        'The pause fault cannot suspend a process on Windows. Use WSL 2, or add --simulate.',
+      );
+    }
     if (needs.includes('disk') && !disk) {
       throw new UsageError(`The ${kind} fault requires nodes with disks. Add --disk keep.`);
     }
