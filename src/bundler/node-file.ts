@@ -1,5 +1,5 @@
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
-import { basename, dirname, extname, relative } from 'node:path';
+import { basename, dirname, extname, join, relative } from 'node:path';
 import { UsageError } from '../node/wire/usage-error.ts';
 
 /**
@@ -7,6 +7,9 @@ import { UsageError } from '../node/wire/usage-error.ts';
  * text.
  */
 export const BUILT_NODE_MARKER = '// A node, built by maelstate:';
+
+/** Starts the next line, which lists the bundled files relative to the module's directory, as JSON. */
+export const SOURCE_FILES_MARKER = '// Source files:';
 
 /** Number of bytes to read when looking for the shebang and the marker. */
 const HEAD_BYTES = 256;
@@ -58,6 +61,18 @@ export function readBuiltNodeSourcePath(bin: string): string | undefined {
   return line.startsWith(BUILT_NODE_MARKER)
     ? line.slice(BUILT_NODE_MARKER.length).trim()
     : undefined;
+}
+
+/**
+ * Returns the user's files that a built node contains, or `undefined` if it doesn't list them.
+ *
+ * @param folder the directory of the node's module
+ */
+export function readBuiltNodeSourceFiles(bin: string, folder: string): string[] | undefined {
+  const line = readFileSync(bin, 'utf8').split('\n', 3)[2] ?? '';
+  if (!line.startsWith(SOURCE_FILES_MARKER)) return undefined;
+  const files: string[] = JSON.parse(line.slice(SOURCE_FILES_MARKER.length));
+  return files.map((file) => join(folder, file));
 }
 
 /**

@@ -1,12 +1,19 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { quoteForShell } from '../../bundler/launch/shell-words.ts';
-import { classifyNodeFile, readHead, readBuiltNodeSourcePath } from '../../bundler/node-file.ts';
+import {
+  classifyNodeFile,
+  readHead,
+  readBuiltNodeSourceFiles,
+  readBuiltNodeSourcePath,
+} from '../../bundler/node-file.ts';
 import { commandLine } from '../terminal/command-name.ts';
 
 /** The source of a program, and the command that builds it. */
 export interface ProgramSource {
   folder: string;
+  /** The program's source files, if it lists them. They can be outside `folder`. */
+  files?: string[] | undefined;
   build: string;
 }
 
@@ -47,7 +54,9 @@ export function findProgramSource(bin: string): ProgramSource | undefined {
   const module = readBuiltNodeSourcePath(bin);
   if (module !== undefined) {
     const build = `${commandLine} build ${quoteRelativePath(module)} -o ${quoteRelativePath(bin)}`;
-    return statSync(module, { throwIfNoEntry: false }) && { folder: dirname(module), build };
+    if (!existsSync(module)) return undefined;
+    const folder = dirname(module);
+    return { folder, files: readBuiltNodeSourceFiles(bin, folder)?.filter(existsSync), build };
   }
   const isScript = readHead(bin).startsWith('#!') || SOURCE_FILE.test(bin);
   if (isScript || classifyNodeFile(bin) !== 'executable') return undefined;
@@ -80,7 +89,7 @@ export function getStaleBuildWarning(bin: string): string | undefined {
   const source = findProgramSource(bin);
   if (!source) return undefined;
   const builtAt = statSync(bin).mtimeMs;
-  for (const file of walkSourceFiles(source.folder)) {
+  for (const file of source.files ?? walkSourceFiles(source.folder)) {
     if (statSync(file).mtimeMs > builtAt) {
       return `${quoteRelativePath(bin)} is older than ${quoteRelativePath(file)}. Rebuild it with: ${source.build}`;
     }

@@ -54,7 +54,7 @@ export async function runInWatchMode(
       // A build may write scripts, so ignore files with the output's extension.
       const change = isBuilt
         ? waitForChange(
-            listSourceDirectories(source?.folder ?? '.'),
+            listSourceDirectories(source?.folder ?? '.', source?.files),
             signal,
             (name) => isSource(name) && !hasSameExtension(name),
           )
@@ -66,9 +66,9 @@ export async function runInWatchMode(
   return 0;
 }
 
-/** Returns a directory and those of its subdirectories that contain source files. */
-const listSourceDirectories = (folder: string) =>
-  new Set([folder, ...[...walkSourceFiles(folder)].map(dirname)]);
+/** Returns a directory, its subdirectories that contain source files, and the directories of `files`. */
+const listSourceDirectories = (folder: string, files: readonly string[] = []) =>
+  new Set([folder, ...[...files, ...walkSourceFiles(folder)].map(dirname)]);
 
 /** Runs a build command, and throws a `UsageError` with its output if it fails. */
 async function runBuild(command: string): Promise<void> {

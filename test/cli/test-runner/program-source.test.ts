@@ -1,9 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
 import { getStaleBuildWarning } from '../../../src/cli/test-runner/program-source.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createLab, labBin } from '../../support/processes/lab-process.ts';
 
 const lab = createLab();
 
@@ -40,6 +41,35 @@ it.each([
 it('getStaleBuildWarning returns undefined when the executable is newer than its source', () => {
   writeFiles('young/go.mod', 'young/main.go', 'young/node');
   expect(getStaleBuildWarning(join(lab.folder, 'young/node'))).toBeUndefined();
+});
+
+it('getStaleBuildWarning covers exactly the files that a built node imports', async () => {
+  const names = [
+    'app/echo/index.ts',
+    'app/lib/limit.ts',
+    'app/data/limits.json',
+    'app/echo/unused.ts',
+  ];
+  const module = writeFiles(...names);
+  const echo = JSON.stringify(join(import.meta.dirname, '../../../machines/echo/echo.ts'));
+  writeFileSync(
+    module,
+    `export { limit } from '../lib/limit.ts'; export { default } from ${echo};`,
+  );
+  writeFileSync(
+    join(lab.folder, 'app/lib/limit.ts'),
+    `export { limit } from '../data/limits.json';`,
+  );
+  writeFileSync(join(lab.folder, 'app/data/limits.json'), '{ "limit": 1 }');
+  const bin = join(lab.folder, 'app/built');
+  execFileSync(labBin, ['build', module, '-o', bin]);
+  const warnings = names.map((name) => {
+    utimesSync(join(lab.folder, name), 0, Date.now() / 1000 + 60);
+    const warning = getStaleBuildWarning(bin);
+    utimesSync(join(lab.folder, name), 0, 0);
+    return warning?.includes(name);
+  });
+  expect(warnings).toEqual([true, true, true, undefined]);
 });
 
 it('maelstate test --watch runs the build command when the source changes', async () => {
