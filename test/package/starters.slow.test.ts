@@ -64,7 +64,7 @@ describe('maelstate new', () => {
   });
 
   it('writes a tsconfig.json only if none exists', async () => {
-    const typeCheckHint = /^ {2}npm install -D typescript && npx tsc$/m;
+    const typeCheckHint = /^ {2}npm install -D typescript @types\/node && npx tsc$/m;
     expect((await lab.run(['new', 'first'], 'typescript')).stdout).toMatch(typeCheckHint);
     const config = join(lab.folder, 'typescript/tsconfig.json');
     expect(JSON.parse(readFileSync(config, 'utf8'))).toMatchObject({

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import JSON5 from 'json5';
 import type { TsconfigCompilerOptions } from 'rolldown/utils';
+import { findInAncestors } from '../find-in-ancestors.ts';
 
 /*
  * Rolldown reads `tsconfig.json` itself, but fails if a file that it extends or references is
@@ -108,12 +109,6 @@ function findTsconfigAt(path: string): string | undefined {
   return [path, `${path}.json`, join(path, 'tsconfig.json')].find(
     (file) => existsSync(file) && statSync(file).isFile(),
   );
-}
-
-/** Returns the path of the file `name` in `folder` or the nearest directory above it. */
-export function findInAncestors(folder: string, name: string): string | undefined {
-  if (existsSync(join(folder, name))) return join(folder, name);
-  return dirname(folder) === folder ? undefined : findInAncestors(dirname(folder), name);
 }
 
 /** JSON5 accepts the comments and trailing commas that TypeScript allows. */

@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
+import { packageManager } from '../../bundler/packages/package-manager.ts';
 import { packageFolder } from '../../package-folder.ts';
 
 /**
@@ -12,7 +13,7 @@ export function describeUnsupportedXState(): string | undefined {
     .find((found) => found && !found.startsWith('5.'));
   return (
     version &&
-    `XState ${version} is installed, but maelstate requires XState 5. Run: npm install xstate@5`
+    `XState ${version} is installed, but maelstate requires XState 5. Run: ${packageManager.add} xstate@5`
   );
 }
 

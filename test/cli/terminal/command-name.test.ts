@@ -15,7 +15,7 @@ it.each([
 ])('%s in %s suggests commands that start with %s', (executable, workingFolder, expected) => {
   const path = '/me/app/node_modules/.bin:/usr/local/bin:/usr/bin';
   const invocation = { executable, workingFolder, packageFolder: '/me/clone', path };
-  expect(resolveCommandLine(invocation)).toBe(expected);
+  expect(resolveCommandLine({ ...invocation, exec: 'npx', isDependency: false })).toBe(expected);
 });
 
 it('bin/lab calls itself maelstate in help and in errors', () => {

@@ -1,5 +1,9 @@
-import { createRequire } from 'node:module';
 import { resolve, sep } from 'node:path';
+import {
+  isInstalled,
+  isPlugAndPlay,
+  packageManager,
+} from '../../../bundler/packages/package-manager.ts';
 import type { TestRunnerModule } from '../../../harness/player/generate-test.ts';
 import { packageFolder } from '../../../package-folder.ts';
 
@@ -24,14 +28,14 @@ export const testRunners = {
   vitest: {
     name: 'vitest',
     module: 'vitest',
-    command: 'npx vitest run',
+    command: `${packageManager.exec} vitest run`,
     allTests: '--exclude "store/**"',
     packages: ['vitest'],
   },
   node: {
     name: 'node',
     module: 'node:test',
-    command: 'node --import maelstate/typescript --test',
+    command: `${isPlugAndPlay ? 'yarn node' : 'node'} --import maelstate/typescript --test`,
     allTests: '*.test.*ts',
     packages: [],
   },
@@ -46,13 +50,4 @@ export function detectTestRunner(folder: string): TestRunner {
   if ((resolve(folder) + sep).startsWith(packageFolder + sep)) return testRunners.node;
   const { vitest, jest, node } = testRunners;
   return [vitest, jest].find(({ module }) => isInstalled(module, folder)) ?? node;
-}
-
-export function isInstalled(module: string, folder: string): boolean {
-  try {
-    createRequire(resolve(folder, 'any.js')).resolve(`${module}/package.json`);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -1,0 +1,28 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { createLab } from '../support/processes/lab-process.ts';
+
+const root = join(import.meta.dirname, '../..');
+const { folder } = createLab();
+
+test.each(['pnpm', 'yarn'])(
+  'new suggests %s commands, and the packages that are not hoisted',
+  (name) => {
+    const cwd = join(folder, name);
+    mkdirSync(join(cwd, 'node_modules'), { recursive: true });
+    symlinkSync(root, join(cwd, 'node_modules/maelstate'));
+    writeFileSync(join(cwd, 'package.json'), '{}');
+    // pnpm's launcher sets NODE_PATH, which TypeScript ignores.
+    const env = { npm_config_user_agent: `${name}/1.0.0`, NODE_PATH: join(root, 'node_modules') };
+    const args = ['node_modules/maelstate/bin/maelstate', 'new', 'mine'];
+    const stdout = execFileSync(process.execPath, args, { cwd, env, encoding: 'utf8' });
+    expect(stdout.match(/(?<=^ {2}).*/gm)).toEqual([
+      `${name} add xstate@5`,
+      `${name} maelstate test -w echo --bin mine.mts --simulate`,
+      `${name} test`,
+      `${name} add -D typescript @types/node && ${name} tsc`,
+    ]);
+  },
+);
