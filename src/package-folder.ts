@@ -9,6 +9,9 @@ const manifest = JSON.parse(readFileSync(join(packageFolder, 'package.json'), 'u
 /** The version from maelstate's `package.json`. */
 export const version: string = manifest.version;
 
+/** The range of Node.js versions that maelstate and its bundler support. */
+export const supportedNodeVersions: string = manifest.engines?.node;
+
 /** The packages that maelstate itself imports. */
 export const dependencyNames = Object.keys({
   ...manifest.dependencies,
