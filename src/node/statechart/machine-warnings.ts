@@ -1,12 +1,14 @@
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
 import { quote } from '../wire/quote.ts';
+import type { BuiltinActionFields } from '../xstate/internals.ts';
+import { listUnknownKeys } from './unknown-keys.ts';
 import {
   type ImplementationKind,
   listActions,
   listMachines,
   listParts,
   listStates,
-  listTransitions,
+  type MachinePart,
 } from './walk.ts';
 
 /** What XState does with a name that has no implementation. */
@@ -24,7 +26,13 @@ export function getMachineWarnings(root: AnyStateMachine): readonly string[] {
   let warnings = warningsByMachine.get(root);
   if (!warnings) {
     const machines = listMachines(root);
-    const checks = [findMissingNames, findUndefinedActions, findCond];
+    const checks = [
+      findMissingNames,
+      findUndefinedActions,
+      findUnknownKeys,
+      findOneShotTimers,
+      findAsyncCallbacks,
+    ];
     warnings = [...new Set(checks.flatMap((check) => machines.flatMap(check)))];
     warningsByMachine.set(root, warnings);
   }
@@ -54,14 +62,60 @@ function findUndefinedActions({ root }: AnyStateMachine): string[] {
     );
 }
 
-function findCond({ root }: AnyStateMachine): string[] {
+function findUnknownKeys({ root }: AnyStateMachine): string[] {
+  const places = { state: '', transition: 'a transition of ', invocation: 'an invocation of ' };
+  return listStates(root).flatMap((state) =>
+    listUnknownKeys(state).map(({ owner, key, replacement }) => {
+      const advice = replacement
+        ? `Rename "${key}" to "${replacement}"`
+        : 'Correct, move, or remove it';
+      return `XState 5 ignores the key ${quote(key)} in ${places[owner]}${describeLocation(state)}. ${advice}.`;
+    }),
+  );
+}
+
+/**
+ * Finds `after` transitions that seem to repeat, but don't restart their timer. That takes both a
+ * target and `reenter`. XState 4 needed only the target.
+ */
+function findOneShotTimers({ root }: AnyStateMachine): string[] {
+  const hasOneShotTimer = (state: AnyStateNode) =>
+    state.after.some(({ target, reenter, delay }) => {
+      const configs: unknown[] = [state.config.after?.[String(delay)]].flat();
+      if (configs.some((config) => Object(config).reenter === false)) return false; // Intended.
+      return reenter ? !target : target?.includes(state);
+    });
   return listStates(root)
-    .filter((state) => listTransitions(state).some((transition) => Reflect.get(transition, 'cond')))
+    .filter(hasOneShotTimer)
     .map(
       (state) =>
-        `XState 5 ignores "cond", so a transition in ${describeLocation(state)} is taken without that condition. Rename "cond" to "guard".`,
+        `An "after" transition in ${describeLocation(state)} fires only once, because it doesn't reenter its state. To repeat it, target the state and set reenter: true. To fire it once, omit both.`,
     );
 }
+
+function findAsyncCallbacks(machine: AnyStateMachine): string[] {
+  return listParts(machine).flatMap((part) =>
+    Object.entries(getSynchronousCallbacks(part))
+      .filter(([, callbacks]) => callbacks.some(isAsyncFunction))
+      .map(
+        ([place]) =>
+          `An async function is used ${place} in ${describeLocation(part.state)}, so the machine gets a promise instead of the result. Remove "async", and move any asynchronous work to a fromPromise actor.`,
+      ),
+  );
+}
+
+/** Returns the callbacks whose results a part uses at once, keyed by how they are used. */
+function getSynchronousCallbacks({ kind, implementation }: MachinePart): Record<string, unknown[]> {
+  if (kind === 'guards') return { 'as a guard': [implementation] };
+  const { assignment, payload, event }: Partial<BuiltinActionFields> = Object(implementation);
+  return {
+    'in assign()': [assignment, ...Object.values(assignment ?? {})],
+    'in a reply': [payload],
+    'to create an event': [event],
+  };
+}
+
+const isAsyncFunction = (value: unknown) => Object(value)[Symbol.toStringTag] === 'AsyncFunction';
 
 function describeLocation({ path, machine }: AnyStateNode): string {
   return `${path.length > 0 ? `state ${quote(path.join('.'))} of ` : ''}machine ${quote(machine.id)}`;

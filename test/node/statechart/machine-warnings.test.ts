@@ -1,5 +1,6 @@
 import { expect, it } from '@jest/globals';
 import * as xstate from 'xstate';
+import { reply, replyTo } from 'maelstate';
 import { startActors } from 'maelstate/testing';
 import { getMachineWarnings } from '../../../src/node/statechart/machine-warnings.ts';
 
@@ -103,4 +104,86 @@ it('reports undefined in a list of actions wherever it is, but not an omitted li
       expect(getMachineWarnings(wrap(define(site(undefined))))).toEqual([]);
     }
   }
+});
+
+it('names an unknown key of a state, a transition, or an invocation in any machine', () => {
+  const sites: Wrapper[] = [
+    (keys) => keys,
+    (keys) => ({ invoke: [{ src }, { src, ...keys }] }),
+    (keys) => ({ ...nested, initial: { target: 'a', ...keys } }),
+    ...transitionSites,
+  ];
+  for (const toRoot of childSites) {
+    for (const site of sites) {
+      for (const key of ['action', 'data', 'context', 'delay'])
+        expect(getMachineWarnings(toRoot(define(site({ [key]: 1 }))))).toEqual([
+          expect.stringMatching(`"${key}".*state "open"`),
+        ]);
+      expect(getMachineWarnings(toRoot(define(site({ action: undefined }))))).toEqual([]);
+    }
+  }
+});
+
+it("accepts the keys that Stately's tools write", () => {
+  const notes = { description: 'Text', meta: {} };
+  const open = {
+    ...notes,
+    tags: 'a',
+    invoke: { id: 'a', input: {}, src },
+    on: { go: { ...notes, internal: true } },
+    after: { 5: { target: 'open', reenter: false } },
+  };
+  const root = {
+    context: {},
+    schema: {},
+    tsTypes: {},
+    types: {},
+    predictableActionArguments: true,
+    preserveActionOrder: true,
+  };
+  expect(getMachineWarnings(createMachine({ ...root, initial: 'open', states: { open } }))).toEqual(
+    [],
+  );
+});
+
+it('warns about a timer that returns to its state exactly if XState fires it only once', () => {
+  const transitions = ['open', '#order.open', ['open'], '#order'].flatMap((target) => [
+    { target },
+    { target, reenter: true },
+  ]);
+  for (const transition of [...transitions, { reenter: true }]) {
+    for (const children of [{}, nested]) {
+      let fired = 0;
+      const machine = define({
+        ...children,
+        after: { 5: { ...transition, actions: () => fired++ } },
+      });
+      const clock = new xstate.SimulatedClock();
+      xstate.createActor(machine, { clock }).start();
+      for (const ms of [5, 5]) clock.increment(ms);
+      expect(getMachineWarnings(machine)).toEqual(
+        fired === 1 ? [expect.stringContaining('reenter: true')] : [],
+      );
+    }
+  }
+  expect(getMachineWarnings(define({ after: { 5: { actions: () => {} } } }))).toEqual([]);
+});
+
+it('warns about an async function wherever its result is needed at once', () => {
+  const { assign, emit } = xstate as any;
+  const getWarnings = (code: any) =>
+    [
+      ...withActions(
+        assign(code),
+        assign({ a: code }),
+        emit(code),
+        reply(code),
+        replyTo(() => ({}) as any, code),
+      ),
+      ...withGuards(code, not(code)),
+    ].map((state) => getMachineWarnings(define(state)));
+  for (const warnings of getWarnings(async () => ({})))
+    expect(warnings).toEqual([expect.stringContaining('async function')]);
+  expect(getWarnings(() => ({})).flat()).toEqual([]);
+  expect(getMachineWarnings(define({ entry: async () => {}, invoke: { src } }))).toEqual([]);
 });
