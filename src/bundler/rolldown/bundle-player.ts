@@ -34,6 +34,13 @@ export interface PlayerBundleInput {
 /** Defines `process.env`, which many nodes read and browsers lack. */
 const PROCESS_SHIM = 'globalThis.process ??= { env: {} };';
 
+/** Shows an error that prevents the player from starting, in place of the page's placeholder. */
+const STARTUP_ERROR_HANDLER = `for (const type of ['error', 'unhandledrejection'])
+  globalThis.addEventListener?.(type, ({ message, reason }) => {
+    const root = document.getElementById('play');
+    if (root?.childElementCount === 0) root.textContent = 'The player failed to start: ' + (message ?? reason);
+  });`;
+
 /** The prebuilt player code that every player page includes. */
 const playerFile = join(packageFolder, 'dist/for-bundles/play.js');
 
@@ -59,7 +66,7 @@ export async function bundlePlayer(input: PlayerBundleInput): Promise<string> {
   ].join('\n');
   const { code: script } = await bundle(module ?? playerFile, {
     entry,
-    output: { format: 'iife', minify: true, banner: PROCESS_SHIM },
+    output: { format: 'iife', minify: true, banner: PROCESS_SHIM + STARTUP_ERROR_HANDLER },
   });
   return script;
 }
