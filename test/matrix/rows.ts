@@ -108,6 +108,8 @@ export const supportTable = {
 const cellMeanings = new Map([
   ['Yes', true],
   ['Real', true],
+  ['Shared', true],
+  ['Commands only', true],
   ['No', false],
   ['Unreliable', false],
 ]);
