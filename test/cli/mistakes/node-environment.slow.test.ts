@@ -1,0 +1,173 @@
+// Nodes that use parts of Node.js that a tool replaces or lacks.
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { describe, expect, it } from '@jest/globals';
+import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
+import { createLab } from '../../support/processes/lab-process.ts';
+
+const lab = createLab();
+const root = join(import.meta.dirname, '../../..');
+mkdirSync(join(lab.folder, 'node_modules'));
+symlinkSync(root, join(lab.folder, 'node_modules/maelstate'));
+symlinkSync(join(root, 'node_modules/xstate'), join(lab.folder, 'node_modules/xstate'));
+const write = (name: string, text: string) => writeFileSync(join(lab.folder, name), text);
+write('package.json', '{"type":"module"}');
+
+/** Writes an echo node. `atLoad` is on line 1, and `onRequest` is on line 2. */
+function writeNode(atLoad: string, onRequest = ''): void {
+  write(
+    'node.ts',
+    `${atLoad}
+     const act = ({ context }) => { ${onRequest} };
+     import { defineProtocol, Json, reply, request } from 'maelstate';
+     import { setup } from 'xstate';
+     export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }) }) }).createMachine({
+       context: ({ input }) => input,
+       on: { echo: { actions: [act, reply(({ event }) => ({ echo: event.body.echo }))] } },
+     });`,
+  );
+}
+const run = (line: string, workload = 'echo') =>
+  lab.run(`${line} -w ${workload} --bin node.ts`.split(' '));
+const runScript = (file: string) => lab.runShell(`node --import maelstate/typescript ${file}`);
+
+describe('a write to stdout', () => {
+  const test = 'test --node-count 1 --time-limit 0.5 --rate 20 --seed 1';
+  write(
+    'simulate.ts',
+    `import { simulate } from 'maelstate/testing';
+     import node from './node.ts';
+     console.log((await simulate({ node, workload: 'echo', timeLimit: 1 })).summary);`,
+  );
+
+  it.each([
+    ['process.stdout.write(text)', true],
+    ['writeSync(1, text)', true],
+    ['fs.appendFileSync(1, text)', true],
+    ['console.log(text); fs.write(1, text, () => {})', true],
+    [
+      'console.log(text); console.table([1]); console._stdout.write(text); writeSync(2, text)',
+      false,
+    ],
+  ])('gets a warning exactly if a process fails: %s', async (code, fails) => {
+    writeNode(String.raw`import fs, { writeSync } from 'node:fs'; const text = 'hello\n';`, code);
+    expect((await run(test)).status !== 0).toBe(fails);
+    for (const { status, stdout } of [
+      await run(`${test} --simulate`),
+      await runScript('simulate.ts'),
+    ])
+      expect([status, stdout.includes('writes to stdout')]).toEqual([0, fails]);
+  });
+
+  it.each(['test --simulate', 'explore --runs 1'])(
+    'gets a warning from %s while the module loads',
+    async (command) => {
+      writeNode(String.raw`process.stdout.write('hello\n');`);
+      expect(await run(`${command} --time-limit 2`)).toMatchObject({
+        status: 0,
+        stdout: expect.stringContaining('writes to stdout'),
+      });
+    },
+  );
+});
+
+it('many simulated nodes can add process listeners, and the limit stays the same', async () => {
+  writeNode(
+    "process.on('exit', () => {});",
+    'if (process.getMaxListeners() !== 10) throw new Error();',
+  );
+  expect(await run('test --simulate --node-count 12 --time-limit 2')).toMatchObject({
+    status: 0,
+    stderr: '',
+  });
+});
+
+it.each([
+  ['Promise.resolve().then(() => {})', 'promise'],
+  ['queueMicrotask(() => {})', 'queueMicrotask'],
+  ["new PassThrough().write('a', () => {})", 'nextTick'],
+  ["stat('.', () => {})", 'file I/O'],
+  ['setTimeout(() => {}, 1)', 'setTimeout'],
+])('verify names the kind and the line of %s', async (code, kind) => {
+  writeNode("import { stat } from 'node:fs'; import { PassThrough } from 'node:stream';", code);
+  expect((await run('verify --node-count 1')).stderr).toMatch(
+    new RegExp(`${kind}.*node\\.ts:2\\)`),
+  );
+});
+
+it('verify does not trust final reads that come from a module variable', async () => {
+  write(
+    'node.ts',
+    `import { defineProtocol, Json, message, reply, request } from 'maelstate';
+     import { emit, setup } from 'xstate';
+     const elements = new Set();
+     const store = ({ event }) => void elements.add(event.body.element);
+     const tell = emit(({ event }) => ({ type: 'send', dest: ['n0', 'n1'], body: { type: 'tell', element: event.body.element } }));
+     const schemas = defineProtocol({ add: request({ element: Json }), read: request({}, { value: Json }), tell: message({ element: Json }) });
+     export default setup({ schemas }).createMachine({
+       on: { add: { actions: [store, tell, reply()] }, tell: { actions: store }, read: { actions: reply(() => ({ value: [...elements] })) } },
+     });`,
+  );
+  expect((await run('verify --node-count 2 --operations 1 --drops 1', 'g-set')).stderr).toContain(
+    'hidden state',
+  );
+});
+
+it.each([
+  ['owner ??= input.nodeId', true],
+  ['owner = input.nodeId', false],
+])('verify says whether its regression test passes: %s', async (code, passes) => {
+  write(
+    'node.ts',
+    `import { defineProtocol, Json, reply, request } from 'maelstate';
+     import { setup } from 'xstate';
+     let owner;
+     export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }) }) }).createMachine({
+       context: ({ input }) => ({ owner: (${code}) }),
+       on: { echo: { actions: reply(({ context, event }) => ({ echo: context.owner === 'n0' ? event.body.echo : 'wrong' })) } },
+     });`,
+  );
+  const { status, stdout } = await run('verify --node-count 2 --output bug.txt');
+  expect([
+    status,
+    stdout.includes('passes despite'),
+    (await runScript('bug.test.ts')).status === 0,
+  ]).toEqual([1, passes, passes]);
+});
+
+(chromiumPath ? describe : describe.skip)('play', () => {
+  write('needs-os.cjs', "exports.end = require('node:os').EOL;");
+  write(
+    'prefers-os.cjs',
+    "exports.end = typeof require === 'function' ? require('node:os').EOL : '';",
+  );
+  write('tries-os.cjs', "try { exports.end = require('node:os').EOL; } catch {}");
+
+  it.each([
+    ["import { end } from './needs-os.cjs';", 'node:os'],
+    ["const end = Buffer.from('a');", 'Buffer'],
+    ["const end = process.on('exit', () => {});", 'process.on'],
+    ["import { end } from './prefers-os.cjs';", undefined],
+    ["import { end } from './tries-os.cjs';", undefined],
+    [
+      'const end = [new Headers(), crypto.randomUUID(), new TextEncoder(), process.env.A];',
+      undefined,
+    ],
+  ])('warns exactly if the page cannot start: %s', async (code, cause) => {
+    writeNode(code, 'console.log(end);');
+    expect(await run('play -o page.html')).toMatchObject({
+      status: 0,
+      stderr: cause ? expect.stringContaining(cause) : '',
+    });
+    const browser = await launchChromium();
+    try {
+      const page = await browser.newPage();
+      await page.goto(pathToFileURL(join(lab.folder, 'page.html')).href);
+      await page.getByText('Enable JavaScript').waitFor({ state: 'detached' });
+      expect((await page.innerText('body')).includes('failed to start')).toBe(Boolean(cause));
+    } finally {
+      await browser.close();
+    }
+  });
+});

@@ -1,0 +1,143 @@
+import { describe, expect, it } from '@jest/globals';
+import { assign, emit, setup } from 'xstate';
+import { SimulationSeries } from '../../../../src/harness/fuzzer/simulation-series.ts';
+import { runSimulation } from '../../../../src/harness/runner/simulate.ts';
+import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
+import { defineProtocol, Json, message, reply, request } from '../../../../src/index.ts';
+import { type NodeProgram, toNodeDefinition } from '../../../../src/node/api/define-node.ts';
+
+const schemas = defineProtocol({
+  echo: request({ echo: Json }, { echo: Json }),
+  note: message({ value: Json }),
+});
+const on = { echo: { actions: reply(({ event }) => ({ echo: event.body.echo })) }, note: {} };
+const options = completeOptions({
+  workload: 'echo',
+  nodeCount: 3,
+  timeLimit: 1,
+  rate: 10,
+  seed: 1,
+});
+const sendNote = (getValue: () => unknown) =>
+  emit(() => ({ type: 'send', dest: 'n0', body: { type: 'note', value: getValue() } }));
+
+/** Each call of `evaluate` stands for one evaluation of a module, whose `actions` run after 500 ms. */
+function load(evaluate: () => { actions?: unknown; view?: any; context?: object }): NodeProgram {
+  const { actions, view, context = ({ input }: any) => input } = evaluate();
+  const machine = setup({ schemas }).createMachine({
+    context,
+    on,
+    after: { 500: { actions } },
+  } as never);
+  return { ...toNodeDefinition(machine)!.create({}), view, another: () => load(evaluate) };
+}
+
+const getProblems = async (program: NodeProgram) =>
+  (await runSimulation({ options, program })).results.findings.map(
+    ({ name, type }) => name ?? type,
+  );
+
+/** Ways to record that a node leads, to show that in its view, and to count the leaders. */
+const leaderRecords: Record<
+  string,
+  () => { lead(): unknown; show?(role: unknown): unknown; count(roles: unknown[]): number }
+> = {
+  'a class'() {
+    class Leader {
+      term = 1;
+    }
+    return {
+      lead: () => new Leader(),
+      count: (roles) => roles.filter((role) => role instanceof Leader).length,
+    };
+  },
+  'a symbol'() {
+    const leader = Symbol('leader');
+    return { lead: () => leader, count: (roles) => roles.filter((role) => role === leader).length };
+  },
+  'a ghost variable'() {
+    let leaders = 0;
+    return { lead: () => ++leaders > 0, count: () => leaders };
+  },
+  'a module variable that view.node reads'() {
+    let isLeader = false;
+    return {
+      lead: () => (isLeader = true),
+      show: () => isLeader,
+      count: (roles) => roles.filter(Boolean).length,
+    };
+  },
+};
+
+describe.each(Object.entries(leaderRecords))('an invariant that uses %s', (_, createRecord) => {
+  it.each([
+    [['n1'], []],
+    [['n1', 'n2'], ['2 leaders']],
+  ])('judges the leaders %j', async (leaders, problems) => {
+    const program = load(() => {
+      const { lead, show = (role) => role, count } = createRecord();
+      const invariant = (nodes: { role: unknown }[]) => {
+        const roles = nodes.map(({ role }) => role);
+        return roles.some(Boolean) && count(roles) !== 1 ? `${count(roles)} leaders` : undefined;
+      };
+      return {
+        actions: assign(({ context }) =>
+          leaders.includes(context['nodeId']) ? { role: lead() } : {},
+        ),
+        view: { node: ({ context }: any) => ({ role: show(context.role) }), invariant },
+      };
+    });
+    expect(await getProblems(program)).toEqual(problems);
+  });
+});
+
+it('a node with its own module can have any object in a literal context', async () => {
+  expect(await getProblems(load(() => ({ context: { query: new URLSearchParams() } })))).toEqual(
+    [],
+  );
+});
+
+it('nodes that share a module can have a RegExp in a literal context', async () => {
+  const { another: _, ...program } = load(() => ({ context: { pattern: /a/g } }));
+  expect(await getProblems(program)).toEqual([]);
+});
+
+it('a module that cannot be loaded twice gets a warning', async () => {
+  const logs: string[] = [];
+  const program = { ...load(() => ({})), another: () => undefined };
+  const { results } = await runSimulation({
+    options,
+    program,
+    onLog: (_, text) => logs.push(text),
+  });
+  expect([results['valid?'], logs[0]]).toEqual([
+    true,
+    expect.stringContaining('share its variables'),
+  ]);
+});
+
+describe('a series of simulations', () => {
+  it('shares a stateless module, even if it draws a random number while it loads', async () => {
+    let loads = 0;
+    const program = load(() => {
+      loads++;
+      Math.random();
+      return { actions: sendNote(() => Math.random()) };
+    });
+    const series = new SimulationSeries();
+    for (let run = 0; run < 4; run++) await series.run({ options, program });
+    loads = 0;
+    await series.run({ options, program });
+    expect([series.needsIsolation, loads]).toEqual([false, 0]);
+  });
+
+  it('stops sharing if a module variable changes only the messages between nodes', async () => {
+    const program = load(() => {
+      let count = 0;
+      return { actions: sendNote(() => ++count) };
+    });
+    const series = new SimulationSeries();
+    await series.run({ options, program });
+    expect(series.needsIsolation).toBe(true);
+  });
+});
