@@ -121,7 +121,7 @@ test('an actor in a removed state is listed as waiting and resumes after a rollb
   );
   for (const filter of [{ status: 'waiting' }, { state: 'paying' }]) {
     expect(await listActors(machine, fixture.disk, filter, fixture.now)).toEqual({
-      actors: [{ id: '42', value: 'paying', status: 'waiting' }],
+      actors: [{ id: '42', value: 'paying', status: 'waiting', waits: fixture.view('42').waits }],
     });
   }
   const mistyped = listActors(machine, fixture.disk, { state: 'payed' }, fixture.now);
