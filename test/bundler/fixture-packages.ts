@@ -20,7 +20,10 @@ export const fixturePackages = {
   },
   'by-script-without-exports': {
     'index.mjs': `import './register.js'; export default () => globalThis.registeredFrom;`,
-    'register.js': `globalThis.registeredFrom = __dirname;\n//! A license.`,
+    // It has its own module wrapper, as the output of esbuild does.
+    'register.js': `var __commonJS = (files) => Object.values(files)[0];
+      var require_a = __commonJS({ a: () => __dirname }), require_b = __commonJS({ b: () => '/' });
+      globalThis.registeredFrom = require_a() + require_b();\n//! A license.`,
   },
   // The locale must register itself with the bundled copy of the package.
   'by-computed-require': {

@@ -4,8 +4,12 @@ import type { Plugin } from 'rolldown';
 import { findInstalledPackage, type InstalledPackage } from './installed-package.ts';
 import { type BundledPackage, createPackageRuntime } from './package-runtime.ts';
 
-/** The start of the call in which Rolldown wraps a CommonJS module. */
-const COMMONJS_WRAPPER = /(__commonJS[\w$]*)\(/;
+/**
+ * The start of the call in which Rolldown wraps a CommonJS module. A package that was bundled
+ * before it was published has similar calls, but they follow the definition of their helper.
+ */
+const COMMONJS_WRAPPER =
+  /^((?:\s*\/\/.*\n)*\s*var \S+ = (?:\/\* @__PURE__ \*\/ )?)(__commonJS[\w$]*)\(/;
 
 /** The last field of the location that the `importMeta` plugin appends to a module. */
 const META_LOCATION = /function __importMeta[^]*?\bdirname"?: ".*"/;
@@ -107,7 +111,10 @@ async function editCommonJsModule(
   const define = (wrapper: string) =>
     `__packageRuntime().define(${JSON.stringify(file)}, ${needsOwnScript}, ${wrapper}, ${parameters} => `;
   if (COMMONJS_WRAPPER.test(code))
-    return { code: code.replace(COMMONJS_WRAPPER, (_, wrapper) => define(wrapper)), usesLocation };
+    return {
+      code: code.replace(COMMONJS_WRAPPER, (_, start, wrapper) => start + define(wrapper)),
+      usesLocation,
+    };
   // Rolldown inlines a script that has no exports, unless it is imported lazily.
   if (!usesLocation || needsOwnScript || code.includes('__esm')) return { code, usesLocation };
   return { code: `${define('(body) => body')}() => {${code}})();`, usesLocation };
