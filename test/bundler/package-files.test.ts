@@ -92,7 +92,7 @@ test('each evaluation of a bundle has its own copy of a file that is loaded by a
   expect(results).toEqual([['avril'], ['avril']]);
 });
 
-test('a bundle reads the data next to it, and warns, after its packages are upgraded', () => {
+test('after an upgrade, a bundle warns, and its CommonJS packages read the data next to it', () => {
   const fixtures = ['by-dirname', 'by-resolve', 'by-import-meta'] as const;
   const copies = fixtures.map((name) => `rates-${name}`);
   const install = (version: string) => {
@@ -105,7 +105,7 @@ test('a bundle reads the data next to it, and warns, after its packages are upgr
   install('2.0.0');
   const { stdout, stderr } = run(file);
   for (const name of copies) {
-    expect(stdout).toContain(`${name} copied`);
+    expect(stdout).toContain(`${name} ${name.endsWith('import-meta') ? '2.0.0' : 'copied'}`);
     expect(stderr).toMatch(new RegExp(`${name} 1.0.0.* 2.0.0`));
   }
 });

@@ -11,9 +11,6 @@ import { type BundledPackage, createPackageRuntime } from './package-runtime.ts'
 const COMMONJS_WRAPPER =
   /^((?:\s*\/\/.*\n)*\s*var \S+ = (?:\/\* @__PURE__ \*\/ )?)(__commonJS[\w$]*)\(/;
 
-/** The last field of the location that the `importMeta` plugin appends to a module. */
-const META_LOCATION = /function __importMeta[^]*?\bdirname"?: ".*"/;
-
 /** A `require` of a fixed name that survives bundling names a built-in or missing module, or an addon. */
 const FIXED_REQUIRE = /\brequire\("[^"]*"\)/g;
 
@@ -88,11 +85,8 @@ interface ModuleEdit {
 
 function editEsModule(file: string, code: string): ModuleEdit {
   if (!code.includes(pathToFileURL(file).href)) return { code, usesLocation: false };
-  const override = `...__packageRuntime().overrideMeta(${JSON.stringify(file)})`;
-  return {
-    code: code.replace(META_LOCATION, (text) => `${text}, ${override}`),
-    usesLocation: true,
-  };
+  const check = `__packageRuntime().checkVersion(${JSON.stringify(file)});`;
+  return { code: check + code, usesLocation: true };
 }
 
 /** Registers even a module that doesn't use its location, because a computed `require` can name it. */

@@ -23,7 +23,6 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
   const { existsSync, readFileSync } = process.getBuiltinModule('node:fs');
   const { createRequire, Module } = process.getBuiltinModule('node:module');
   const { dirname } = process.getBuiltinModule('node:path');
-  const { pathToFileURL } = process.getBuiltinModule('node:url');
   const bundleRequire = createRequire(bundleFile);
   const loaders = new globalThis.Map<string, Loader>();
   const replacedByDirectory: Record<string, boolean> = {};
@@ -37,7 +36,7 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
       const installed = globalThis.JSON.parse(readFileSync(`${directory}package.json`, 'utf8'));
       if (installed.version === version) return false;
       globalThis.console.error(
-        `maelstate warning: This build contains ${name} ${version}, so it doesn't use the installed files of ${name} ${installed.version}. If it needs them, build it again.`,
+        `maelstate warning: This build contains ${name} ${version}, but ${installed.version} is installed, so the package may not find the right files. Build it again.`,
       );
       return true;
     } catch {
@@ -130,11 +129,12 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
       return loaders.get(file) as Loader;
     },
 
-    /** Returns the fields of `import.meta` that keep an ES module from another version's files. */
-    overrideMeta(file: string): Partial<ImportMeta> {
-      if (!isReplaced(packages[file] as BundledPackage)) return {};
-      const url = pathToFileURL(bundleFile).href;
-      return { url, filename: bundleFile, dirname: dirname(bundleFile) };
+    /**
+     * Warns if an ES module's package was replaced. The module keeps its location, because most
+     * packages work with the files of a later version, and none works without its files.
+     */
+    checkVersion(file: string): void {
+      isReplaced(packages[file] as BundledPackage);
     },
   };
 }
