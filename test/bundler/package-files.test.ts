@@ -119,3 +119,12 @@ test('a bundle names a package that needs its files and is no longer installed',
   rmSync(join(project, 'node_modules/fonts'), { recursive: true });
   expect(run(file).stderr).toMatch(/package "fonts", because version 1\.0\.0 is not.*a\.txt/);
 });
+
+test("a bundle doesn't load the addon of another version from a separate package", () => {
+  const files = { 'index.js': `module.exports = require('by-addon/a.node');` };
+  installPackage(project, 'hashes', files);
+  const { file } = build(`import 'hashes';`);
+  expect(run(file).status).toBe(0);
+  installPackage(project, 'hashes', files, '2.0.0');
+  expect(run(file).stderr).toContain('Cannot load the package "hashes"');
+});

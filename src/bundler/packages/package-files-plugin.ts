@@ -49,12 +49,13 @@ export function createPackageFilesPlugin(packagesWithFiles: Set<string>): Plugin
         const start = owner && code ? chunk.indexOf(code, position) : -1;
         if (!owner || !code || start < 0) continue;
         const { inputFormat, importedIds = [] } = this.getModuleInfo(file) ?? {};
+        const importsAddon = addonImporters.has(file);
         const edit =
           inputFormat === 'es'
             ? editEsModule(file, code)
-            : await editCommonJsModule(file, code, importedIds, addonImporters.has(file));
+            : await editCommonJsModule(file, code, importedIds, importsAddon);
         if (edit.usesLocation) {
-          packages[file] = { ...owner, version: readVersion(owner) };
+          packages[file] = { ...owner, version: readVersion(owner), importsAddon };
           packagesWithFiles.add(owner.name);
         }
         edited += chunk.slice(position, start) + edit.code;

@@ -3,6 +3,8 @@ import type { InstalledPackage } from './installed-package.ts';
 /** A package as it was installed when the bundle was built. */
 export interface BundledPackage extends InstalledPackage {
   version: string | undefined;
+  /** Whether the bundled file requires a native addon by a fixed name. */
+  importsAddon: boolean;
 }
 
 type ModuleBody = (exports: unknown, module: { exports: unknown }, ...rest: unknown[]) => void;
@@ -87,6 +89,11 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
     return loaded.exports;
   }
 
+  /** An addon is often in a separate package, which is upgraded together with its owner. */
+  function refuseAddon(id: string): never {
+    throw new globalThis.Error(`${id} belongs to another version`);
+  }
+
   function explainMissingFiles({ name, directory, version }: BundledPackage, cause: unknown) {
     const message = `Cannot load the package "${name}", because version ${version} is not installed in ${directory}. Install it there, or build again. Cause: ${cause}`;
     // A package that treats this one as optional checks the code.
@@ -115,7 +122,12 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
           ? (...args) => {
               if (isReplaced(owner) || !existsSync(file)) {
                 try {
-                  bind(bundleRequire, bundleFile, dirname(bundleFile))(...args);
+                  const isMismatch = owner.importsAddon && isReplaced(owner);
+                  bind(
+                    isMismatch ? refuseAddon : bundleRequire,
+                    bundleFile,
+                    dirname(bundleFile),
+                  )(...args);
                 } catch (error) {
                   throw explainMissingFiles(owner, error);
                 }
