@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { compileBundle } from '../../src/bundler/load-module.ts';
+import { describeFailedPackage } from '../../src/bundler/packages/package-error.ts';
 import type { Bundle } from '../../src/bundler/rolldown/bundle.ts';
 import { fixturePackages, installFixturePackages, installPackage } from './fixture-packages.ts';
 
@@ -127,4 +128,13 @@ test("a bundle doesn't load the addon of another version from a separate package
   expect(run(file).status).toBe(0);
   installPackage(project, 'hashes', files, '2.0.0');
   expect(run(file).stderr).toContain('Cannot load the package "hashes"');
+});
+
+test.each([
+  [['node_modules/a/a.js', 'node_modules/b/b.js', 'job.ts'], 'the package "a", used by "b"'],
+  [['job.ts', 'node_modules/a/a.js'], undefined],
+  [['node_modules/xstate/a.js', 'job.ts'], undefined],
+])('an error with the frames %j is attributed to %s', (files, expected) => {
+  const stack = ['Error', ...files.map((file) => `    at /app/${file}:1:1`)].join('\n');
+  expect(describeFailedPackage({ stack })).toBe(expected);
 });

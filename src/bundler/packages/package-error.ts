@@ -1,3 +1,4 @@
+import { isUserFrame } from '../../node/wire/user-frame.ts';
 import { dependencyNames } from '../../package-folder.ts';
 import { findInstalledPackage } from './installed-package.ts';
 
@@ -6,8 +7,11 @@ import { findInstalledPackage } from './installed-package.ts';
  * in `the package "node-gyp-build", used by "bcrypt"`. Returns `undefined` if there are none.
  */
 export function describeFailedPackage(error: unknown): string | undefined {
-  const names = String(Object(error).stack)
-    .split('\n')
+  const lines = String(Object(error).stack).split('\n');
+  // A package isn't to blame for an error in the user's callback.
+  const innermost = lines.find((line) => isUserFrame(line) || findInstalledPackage(line));
+  if (isUserFrame(innermost ?? '')) return undefined;
+  const names = lines
     .flatMap((line) => findInstalledPackage(line)?.name ?? [])
     .filter((name) => name !== 'maelstate' && !dependencyNames.includes(name));
   if (names.length === 0) return undefined;
