@@ -110,3 +110,21 @@ it('a reader reads an object inside a private field only once', () => {
   expect(getContentKey(outer, read)).toBe(key);
   expect(getContentKey(outer, createPrivateReader())).not.toBe(key);
 });
+
+it('the checker throws if a shallow copy makes a valid history fail', () => {
+  const model: Model<{ items?: Set<number> }, number | 'count', number> = {
+    name: 'set',
+    initial: {},
+    describe: String,
+    step(state, input, output) {
+      if (input !== 'count') return { items: (state.items ?? new Set<number>()).add(input) };
+      return state.items?.size === output ? state : REFUSED;
+    },
+  };
+  const history = [
+    { process: 0, call: 0, return: 1, input: 1 },
+    { process: 0, call: 2, return: 4, input: 2 },
+    { process: 1, call: 3, return: 5, input: 'count' as const, output: 1 },
+  ];
+  expect(() => checkLinearizability(model, history)).toThrow('mutated its state');
+});

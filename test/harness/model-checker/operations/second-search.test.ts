@@ -24,6 +24,11 @@ const model = {
   },
 };
 
+const mapping = {
+  input: ({ f, asked }: any) => ({ f, ...asked }),
+  output: ({ completion }: any) => completion?.value,
+};
+
 const workload = defineWorkload({
   name: 'kv',
   replies: { put: replyOf('put_ok', {}), get: replyOf('get_ok', { value: fields.value }) },
@@ -48,11 +53,7 @@ const workload = defineWorkload({
       },
     };
   },
-  createChecker: () =>
-    linearizable(model, {
-      input: ({ f, asked }: any) => ({ f, ...asked }),
-      output: ({ completion }: any) => completion?.value,
-    }),
+  createChecker: () => linearizable(model, mapping),
 });
 
 const schemas = defineProtocol({
@@ -155,52 +156,72 @@ it.each([3, 4])(
 );
 
 it.each([
-  ['one worker generates', 'complete', (worker: number) => 10 * worker],
-  ['every worker generates', 'problem', () => 0],
-])('a race between writes that %s ends the search as %s', async (_, expected, getFirstKey) => {
-  // The node saves a copy of all keys after a delay, so it loses an overlapping write to another key.
-  const node = setup({ schemas }).createMachine({
-    context: { values: {} },
-    on: {
-      put: {
-        actions: raise(
-          ({ context, event }: any) => {
-            const { key, value } = event.body;
-            // Only the keys of the first worker share a copy.
-            const values = key < 10 && { ...context.values, [key]: value };
-            return { type: 'saved', request: event, values };
-          },
-          { delay: 10 },
-        ),
+  ['its own keys', 'complete', 10, 0],
+  ['the same operations', 'problem', 0, 0],
+  ['the same keys and its own values', 'problem', 0, 100],
+])(
+  'if each worker has %s, a race ends the search as %s',
+  async (_, expected, keyStep, valueStep) => {
+    // The node saves a copy of all keys after a delay, so it loses an overlapping write to another key.
+    const node = setup({ schemas }).createMachine({
+      context: { values: {} },
+      on: {
+        put: {
+          actions: raise(
+            ({ context, event }: any) => {
+              const { key, value } = event.body;
+              // Only the keys of the first worker share a copy.
+              const values = key < 10 && { ...context.values, [key]: value };
+              return { type: 'saved', request: event, values };
+            },
+            { delay: 10 },
+          ),
+        },
+        saved: {
+          actions: [
+            assign({ values: ({ context, event }: any) => event.values || context.values }),
+            replyTo(({ event }: any) => event.request),
+          ],
+        },
+        get: {
+          actions: reply(({ context, event }: any) => ({
+            value: context.values[event.body.key] ?? 0,
+          })),
+        },
       },
-      saved: {
-        actions: [
-          assign({ values: ({ context, event }: any) => event.values || context.values }),
-          replyTo(({ event }: any) => event.request),
-        ],
-      },
-      get: {
-        actions: reply(({ context, event }: any) => ({
-          value: context.values[event.body.key] ?? 0,
-        })),
-      },
-    },
-  } as never);
-  const createSource = () => {
-    let count = 0;
-    return {
-      next(worker: number) {
-        const key = getFirstKey(worker) + (Math.floor(count / 2) % 2);
-        return count++ % 2
-          ? { f: 'get', value: { key } }
-          : { f: 'put', value: { key, value: count } };
-      },
+    } as never);
+    const createSource = () => {
+      let count = 0;
+      return {
+        next(worker: number) {
+          const key = keyStep * worker + (Math.floor(count / 2) % 2);
+          return count++ % 2
+            ? { f: 'get', value: { key } }
+            : { f: 'put', value: { key, value: valueStep * worker + count } };
+        },
+      };
     };
+    const bounds = { nodeCount: 1, operations: 3 };
+    const { end, warnings } = await modelCheckMachine(node, { ...workload, createSource }, bounds);
+    expect([end, warnings.join().includes('overlapping')]).toEqual([
+      expected,
+      expected === 'complete',
+    ]);
+  },
+);
+
+it('the problem mentions that the model mutated its state', async () => {
+  const sorting = {
+    ...model,
+    initial: [] as number[],
+    step(values: number[], { f, value }: any, output: unknown) {
+      if (f === 'put') return [...values, value];
+      values.sort((a, b) => b - a);
+      return output === undefined || output === (values[0] ?? 0) ? values : REFUSED;
+    },
   };
-  const bounds = { nodeCount: 1, operations: 3 };
-  const { end, warnings } = await modelCheckMachine(node, { ...workload, createSource }, bounds);
-  expect([end, warnings.join().includes('overlapping')]).toEqual([
-    expected,
-    expected === 'complete',
-  ]);
+  const operations = ['put {"key":0,"value":1}', 'put {"key":0,"value":2}', 'get {"key":0}'];
+  const createChecker = () => linearizable(sorting, mapping);
+  const { problem } = await check({ actions: reply() }, { operations }, { createChecker });
+  expect(problem).toMatch(/not linearizable.*mutated its state/);
 });
