@@ -127,6 +127,7 @@ test('evidence is printed as text, and stays in the results as the checker gave 
 test.each([
   ['invalid', false],
   ['valid', true],
+  ['warning', true],
   ['fail', 'unknown'],
   ['false', 'unknown'],
   [0, 'unknown'],
