@@ -58,6 +58,8 @@ test.each([
   expect((await deploy(trial(old), trial(next)))[0]).toBe(outcome);
 });
 
+const inline = ['email', () => 1];
+
 test.each<[string, string, string[], any]>([
   ['nothing else', 'active', ['email', 'email'], {}],
   ['an entry action', 'waiting', [], { state: { entry: 'charge' } }],
@@ -65,17 +67,20 @@ test.each<[string, string, string[], any]>([
   ['an invocation', 'waiting', [], { state: { invoke: { src: 'work' } } }],
   ['a child state', 'waiting', [], { state: { initial: 'paid', states: { paid: {} } } }],
   ['another action', 'waiting', [], { actions: ['email', 'charge'] }],
+  ['its old inline action', 'active', ['email', 'email'], { old: inline, actions: inline }],
+  ['another inline action', 'waiting', [], { old: inline, actions: [...inline, () => 2] }],
+  ['an edited inline action', 'waiting', [], { old: inline, actions: ['email', () => 2] }],
   ['an entry that cancels it', 'active', [], { renamed: { 'open.after.3000': null } }],
 ])(
   'if a reminder starts to repeat with a new delay and %s, its actor is %s',
-  async (_, status, expected, { state, actions = 'email', renamed }) => {
+  async (_, status, expected, { state, old = 'email', actions = 'email', renamed }) => {
     const effects: string[] = [];
     const plan = (after: object): any =>
       setup({
         actions: { email: () => effects.push('email'), charge: () => effects.push('charge') },
         actors: { work: fromPromise(async () => {}) },
       }).createMachine({ id: 'plan', initial: 'open', states: { open: { ...state, after } } });
-    const plans: any = startActors(plan({ 3000: reminder }));
+    const plans: any = startActors(plan({ 3000: { actions: old } }));
     await plans.start('1');
     await plans.pass(100);
     effects.length = 0;
