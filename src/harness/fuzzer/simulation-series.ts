@@ -15,7 +15,8 @@ import { runTrials } from '../runner/simulation/trial-runs.ts';
 export class SimulationSeries {
   /** Whether sharing has made a difference. If so, the earlier passing runs prove nothing. */
   needsIsolation = false;
-  #runCount = 0;
+  /** The number of earlier runs, which can include those of other threads. */
+  runCount = 0;
 
   async run(
     simulation: Omit<Simulation, 'journals' | 'inspect'>,
@@ -24,7 +25,7 @@ export class SimulationSeries {
     this.needsIsolation ||= (await runTrials(simulation)).needsIsolation;
     if (this.needsIsolation || !simulation.program.another) return runSimulation(simulation);
 
-    const isSample = Number.isInteger(Math.log2(++this.#runCount));
+    const isSample = Number.isInteger(Math.log2(++this.runCount));
     const withChecksum = (sum: Journal) => ({ ...simulation, journals: isSample ? [sum] : [] });
     const sharedSum = new MessageChecksum();
     // The isolated run throws the error again, unless sharing caused it.
