@@ -20,7 +20,8 @@ export type Json = null | boolean | number | string | Json[] | { [key: string]: 
  */
 export const Json = Type.Refine(
   Type.Unsafe<Json>(Type.Unknown()),
-  (value) => findJsonError(value) === undefined,
+  // The mark lets simulated nodes share the validators that use this check.
+  Object.assign((value: unknown) => findJsonError(value) === undefined, { isStateless: true }),
   (value) => findJsonError(value) as string,
 );
 

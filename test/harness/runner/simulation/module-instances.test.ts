@@ -1,9 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import { assign, emit, setup } from 'xstate';
+import { z } from 'zod';
+import { shareProtocol } from '../../../../src/harness/cluster/simulated-node/share-protocol.ts';
 import { SimulationSeries } from '../../../../src/harness/fuzzer/simulation-series.ts';
 import { runSimulation } from '../../../../src/harness/runner/simulate.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
-import { defineProtocol, Json, message, reply, request } from '../../../../src/index.ts';
+import { defineProtocol, Json, message, reply, request, Type } from '../../../../src/index.ts';
 import { type NodeProgram, toNodeDefinition } from '../../../../src/node/api/define-node.ts';
 
 const schemas = defineProtocol({
@@ -140,4 +142,17 @@ describe('a series of simulations', () => {
     await series.run({ options, program });
     expect(series.needsIsolation).toBe(true);
   });
+});
+
+it.each([
+  ['plain schemas', { values: Type.Array(Json) }, true],
+  ['a refinement', { values: Type.Array(Type.Refine(Type.String(), () => true)) }, false],
+  ['a Zod schema', z.object({}), false],
+])('instances share a protocol only if it has no code: %s', (_, shape, isShared) => {
+  const create = () => ({
+    ...load(() => ({})),
+    protocol: defineProtocol({ note: message(shape) }),
+  });
+  const original = create();
+  expect(shareProtocol(create(), original).protocol === original.protocol).toBe(isShared);
 });
