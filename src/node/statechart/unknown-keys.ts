@@ -55,17 +55,17 @@ const INVOKE_KEYS: Record<keyof AnyInvokeConfig, true> = {
 };
 const KNOWN_KEYS = { state: STATE_KEYS, transition: TRANSITION_KEYS, invocation: INVOKE_KEYS };
 
-const ROOT_KEYS = ['context', 'options', 'schemas', 'types', 'version'];
+const ROOT_KEYS = new Set(['context', 'options', 'schemas', 'types', 'version']);
 
 /** Stately's tools write these keys, and a machine behaves as intended without them. */
-const EDITOR_KEYS = [
+const EDITOR_KEYS = new Set([
   'description',
   'meta',
   'predictableActionArguments',
   'preserveActionOrder',
   'schema',
   'tsTypes',
-];
+]);
 
 /** Keys of XState 4, and common misspellings. */
 const REPLACEMENTS: Record<UnknownKey['owner'], Record<string, string>> = {
@@ -87,7 +87,7 @@ export function listUnknownKeys({ config, parent }: AnyStateNode): UnknownKey[] 
     config.route,
   ];
   return [
-    ...findInConfig('state', config).filter(({ key }) => parent || !ROOT_KEYS.includes(key)),
+    ...findInConfig('state', config).filter(({ key }) => parent || !ROOT_KEYS.has(key)),
     ...invocations.flatMap((invocation) => findInConfig('invocation', invocation)),
     ...transitions.flat().flatMap((transition) => findInConfig('transition', transition)),
   ];
@@ -102,4 +102,4 @@ function findInConfig(owner: UnknownKey['owner'], config: unknown): UnknownKey[]
 
 /** XState 4's `internal: true` is the default in XState 5. */
 const isHarmless = (key: string, value: unknown) =>
-  value === undefined || EDITOR_KEYS.includes(key) || (key === 'internal' && value === true);
+  value === undefined || EDITOR_KEYS.has(key) || (key === 'internal' && value === true);

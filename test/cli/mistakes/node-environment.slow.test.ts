@@ -158,7 +158,7 @@ it.each([
     writeNode(code, 'console.log(end);');
     expect(await run('play -o page.html')).toMatchObject({
       status: 0,
-      stderr: cause ? expect.stringContaining(cause) : '',
+      stderr: expect.stringMatching(cause ?? '^$'),
     });
     const browser = await launchChromium();
     try {

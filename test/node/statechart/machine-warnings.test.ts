@@ -161,9 +161,7 @@ it('warns about a timer that returns to its state exactly if XState fires it onl
       const clock = new xstate.SimulatedClock();
       xstate.createActor(machine, { clock }).start();
       for (const ms of [5, 5]) clock.increment(ms);
-      expect(getMachineWarnings(machine)).toEqual(
-        fired === 1 ? [expect.stringContaining('reenter: true')] : [],
-      );
+      expect(getMachineWarnings(machine).join()).toMatch(fired === 1 ? /reenter: true/ : /^$/);
     }
   }
   expect(getMachineWarnings(define({ after: { 5: { actions: () => {} } } }))).toEqual([]);

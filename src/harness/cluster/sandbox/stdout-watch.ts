@@ -60,6 +60,8 @@ function exemptConsole(): void {
       state.isConsoleWrite = stream === process.stdout;
       return stream;
     },
-    set: (value) => (stream = value),
+    set(value) {
+      stream = value;
+    },
   });
 }
