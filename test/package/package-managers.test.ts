@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { createLab } from '../support/processes/lab-process.ts';
@@ -26,3 +26,16 @@ test.each(['pnpm', 'yarn'])(
     ]);
   },
 );
+
+test('new keeps suggesting npx if npx starts a copy that pnpm installed', () => {
+  const cwd = join(folder, 'mixed');
+  const copy = join(cwd, 'node_modules/.pnpm/maelstate');
+  for (const part of ['package.json', 'bin/maelstate', 'dist'])
+    cpSync(join(root, part), join(copy, part), { recursive: true });
+  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
+  symlinkSync(copy, join(cwd, 'node_modules/maelstate'));
+  const env = { npm_config_user_agent: 'npm/11.0.0' };
+  const args = ['node_modules/maelstate/bin/maelstate', 'new', 'mine'];
+  const stdout = execFileSync(process.execPath, args, { cwd, env, encoding: 'utf8' });
+  expect(stdout).toMatch(/npx maelstate test[^]*pnpm add -D .* && npx tsc/);
+});

@@ -14,7 +14,7 @@ export interface PackageManager {
   installOptional: string;
 }
 
-export const packageManagers = {
+const packageManagers = {
   npm: {
     name: 'npm',
     add: 'npm install',
@@ -33,7 +33,9 @@ export const packageManager: PackageManager = detectPackageManager();
 
 function detectPackageManager(): PackageManager {
   const [agent] = (process.env.npm_config_user_agent ?? '').split('/');
-  if (agent === 'pnpm' || packageFolder.includes(`${sep}.pnpm${sep}`)) return packageManagers.pnpm;
+  if (agent === 'pnpm') return packageManagers.pnpm;
+  // Unlike pnpm, npx also finds an executable from a subdirectory of the project.
+  if (packageFolder.includes(`${sep}.pnpm${sep}`)) return { ...packageManagers.pnpm, exec: 'npx' };
   return agent === 'yarn' || isPlugAndPlay ? packageManagers.yarn : packageManagers.npm;
 }
 
