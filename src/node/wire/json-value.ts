@@ -21,7 +21,7 @@ export type Json = null | boolean | number | string | Json[] | { [key: string]: 
 export const Json = Type.Refine(
   Type.Unsafe<Json>(Type.Unknown()),
   // The mark lets simulated nodes share the validators that use this check.
-  Object.assign((value: unknown) => findJsonError(value) === undefined, { isStateless: true }),
+  Object.assign((value: Json) => findJsonError(value) === undefined, { isStateless: true }),
   (value) => findJsonError(value) as string,
 );
 
