@@ -144,6 +144,16 @@ test.each(
   },
 );
 
+test('an actor that is blocked on a migration does not become a suspect', async () => {
+  const supervisor = new Supervisor();
+  const { fixture } = supervisor;
+  await supervisor.add('blocked');
+  fixture.machine = setup({}).createMachine({ id: 'job', initial: 'idle', states: { idle: {} } });
+  for (let count = 0; count < 4; count++) await supervisor.end('crash');
+  expect(fixture.view('blocked').status).toBe('waiting');
+  expect(fixture.logs.join()).not.toContain('Restart delayed');
+});
+
 test('a waiting actor fails if its timer causes crashes once it can resume', async () => {
   const supervisor = new Supervisor();
   const { fixture } = supervisor;
