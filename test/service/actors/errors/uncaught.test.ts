@@ -21,6 +21,7 @@ test.each<[string, unknown, RegExp]>([
   ['an error', Object.assign(new Error('refused'), { input: 'secret' }), /: refused\n +at /],
   ['an error without a message', new AggregateError(['secret']), /: AggregateError\n +at /],
   ['an object', { message: 'refused', input: 'secret' }, /: refused$/],
+  ['an object without a message', { input: 'secret' }, /keys \[ 'input' \]$/],
   ['a string', 'Cookie: secret', /: Cookie: \(hidden\)$/],
   ['null', null, /: null$/],
 ])('the log has only the masked message and the stack of %s', async (_, thrown, pattern) => {
@@ -34,6 +35,14 @@ test('uncaught errors are rate-limited for each invocation, even if their messag
   const sources = names.map((name) => fromCallback(throwing(() => `${name} ${Math.random()}`)));
   const lines = await readLog(sources, 20);
   expect(names.map((name) => lines.filter((line) => line.includes(name)).length)).toEqual([11, 11]);
+});
+
+test('the log has the properties of a plain object that an action throws', async () => {
+  const actors = startActors(
+    createMachine({ entry: throwing(() => ({ message: 'conflict', code: 23505 })) }),
+  );
+  await actors.start('a');
+  expect(actors.logs).toContainEqual(expect.stringMatching(/Action failed: .*23505/));
 });
 
 test('a promise creator that throws into onError is not logged', async () => {
