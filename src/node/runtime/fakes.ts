@@ -81,6 +81,8 @@ function createFakeDate(RealDate: DateConstructor, getSource: () => TimeSource |
   }
   FakeDate.now = () => Math.floor(getSource()?.now() ?? RealDate.now());
   FakeDate.prototype = RealDate.prototype;
+  for (const key of ['name', 'length'] as const)
+    Object.defineProperty(FakeDate, key, { value: RealDate[key] });
   // Copying `parse` and `UTC` isn't enough, because Jest's fake `Date` only inherits them.
   return Object.setPrototypeOf(FakeDate, RealDate);
 }

@@ -37,6 +37,11 @@ test('an audit replays the same times and random values', async () => {
   for (const [index, value] of (first ?? []).entries()) expect(value).not.toEqual(second?.[index]);
 });
 
+test('Date keeps its name and length in a journaled step', async () => {
+  const { view } = await auditActor(() => `${Date.name} ${Date.length}`);
+  expect(view).toMatchObject({ context: { drawn: ['Date 7', 'Date 7'] } });
+});
+
 test('an audit shows a different replayed state if the machine depends on an outside variable', async () => {
   let last = 0;
   const { view, replayed } = await auditActor(() => ++last);
