@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from '@jest/globals';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createLab, labBin } from '../../support/processes/lab-process.ts';
 
 const lab = createLab();
 const root = join(import.meta.dirname, '../../..');
@@ -94,6 +94,17 @@ it.each([
   expect((await run('verify --node-count 1')).stderr).toMatch(
     new RegExp(`${kind}.*node\\.ts:2\\)`),
   );
+});
+
+it('explore closes the files that isolated nodes open', async () => {
+  writeNode(
+    "import { openSync } from 'node:fs'; openSync('node.log', 'a'); let owner;",
+    'if ((owner ??= context.nodeId) !== context.nodeId) throw new Error();',
+  );
+  const flags = '-w echo --bin node.ts --node-count 5 --runs 130 --jobs 1 --time-limit 2 --seed 1';
+  expect(await lab.runShell(`ulimit -n 600; '${labBin}' explore ${flags}`)).toMatchObject({
+    status: 0,
+  });
 });
 
 it('verify does not trust final reads that come from a module variable', async () => {
