@@ -6,10 +6,14 @@
 // invariants share one instance. Sharing can change what the nodes do, so the twin's result counts
 // only when both runs have the same node views at the same time. Messages can't be compared instead,
 // because a shared message counter changes them harmlessly, and equal messages don't imply equal
-// views.
+// views. To keep the runs alike, all instances draw the same random numbers while they load.
 import { inspect } from 'node:util';
 import type { NodeProgram } from '../../../node/api/define-node.ts';
 import type { HostMode } from '../../cluster/hosts/machine-host.ts';
+import { runInSandbox } from '../../cluster/sandbox/sandbox.ts';
+import { NodeSandbox } from '../../cluster/simulated-node/node-sandbox.ts';
+import { PausableClock } from '../../cluster/time/pausable-clock.ts';
+import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
 import type { InvariantCheck } from '../../cluster/simulated-node/invariant-monitor.ts';
 import { areRecordingsEqual } from '../../cluster/simulated-node/recorded-value.ts';
 import {
@@ -26,10 +30,28 @@ import {
   startRun,
 } from './single-run.ts';
 
+const DISAGREEMENT_WARNING =
+  "An invariant gives another result if the nodes share their module. The verdict is that of separate modules, in which the invariant can't see the nodes' classes, symbols, or module variables. If it needs them, return plain data from view.node instead.";
+
+const ignore = () => {};
+
 /** Loads an instance for a twin, or returns `undefined` if the user wrote no invariants. */
-export function loadTwin({ view, another }: NodeProgram): NodeProgram | undefined {
-  if (!view || !hasInvariants(view) || isPureView(validateView(view))) return undefined;
-  const twin = another?.();
+export function loadTwin({
+  program: { view, another },
+  options,
+}: Simulation): NodeProgram | undefined {
+  if (!another || !view || !hasInvariants(view) || isPureView(validateView(view))) return undefined;
+  const time = new SimulatedClock();
+  const timers = new PausableClock(time, ignore);
+  const sandbox = new NodeSandbox({
+    time,
+    timers,
+    seed: options.seed,
+    log: ignore,
+    warn: ignore,
+    crash: ignore,
+  });
+  const twin = sandbox.withSeparateRandom(() => runInSandbox(sandbox, another));
   if (twin?.view) validateView(twin.view, { shouldWarn: false }); // The original view has warned.
   return twin;
 }
@@ -38,7 +60,7 @@ export function loadTwin({ view, another }: NodeProgram): NodeProgram | undefine
  * Runs a simulation in lockstep with its twin, so that the history ends at a violation. The twin
  * completes each instant first.
  */
-export function runWithTwin(
+export async function runWithTwin(
   simulation: Simulation,
   mode: HostMode,
   program: NodeProgram,
@@ -58,7 +80,14 @@ export function runWithTwin(
       hasTwinThrown = true;
     }
   };
-  return runOnce({ ...simulation, onStep }, { ...mode, reviewCheck: checks.review });
+  const loadSeed = simulation.options.seed;
+  const outcome = await runOnce(
+    { ...simulation, onStep },
+    { ...mode, loadSeed, reviewCheck: checks.review },
+  );
+  const disputed = checks.disputedViolation;
+  if (disputed) simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
+  return outcome;
 }
 
 /** The twin's invariant checks at the current simulated time. */
@@ -66,6 +95,14 @@ class TwinChecks {
   #passed: InvariantCheck[] = [];
   #failed: InvariantCheck | undefined;
   #timeMs = 0;
+  #twinViolation: InvariantCheck['violation'];
+  #reportedViolation: InvariantCheck['violation'];
+
+  /** The violation, if only one of the runs has had one. */
+  get disputedViolation(): InvariantCheck['violation'] {
+    if (this.#twinViolation && this.#reportedViolation) return undefined;
+    return this.#twinViolation ?? this.#reportedViolation;
+  }
 
   /** Forgets earlier checks, except for the last one that passed, whose views are still current. */
   advanceTo(timeMs: number): void {
@@ -76,6 +113,7 @@ class TwinChecks {
   }
 
   readonly record = (check: InvariantCheck): InvariantCheck => {
+    this.#twinViolation ??= check.violation;
     if (hasFailed(check)) this.#failed ??= check;
     else if (!this.#failed) this.#passed.push(check);
     return check;
@@ -86,8 +124,11 @@ class TwinChecks {
     const hasSameViews = ({ views }: InvariantCheck) =>
       views.length === own.views.length &&
       views.every((view, index) => areViewsAlike(view, own.views[index]!));
-    if (this.#failed && hasSameViews(this.#failed)) return this.#failed;
-    return (hasFailed(own) && this.#passed.find(hasSameViews)) || own;
+    let result = own;
+    if (this.#failed && hasSameViews(this.#failed)) result = this.#failed;
+    else if (hasFailed(own)) result = this.#passed.find(hasSameViews) ?? own;
+    this.#reportedViolation ??= result.violation;
+    return result;
   };
 }
 

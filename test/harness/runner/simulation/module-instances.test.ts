@@ -156,3 +156,34 @@ it.each([
   const original = create();
   expect(shareProtocol(create(), original).protocol === original.protocol).toBe(isShared);
 });
+
+it.each([
+  ['a random constant', 'id', ['3 leaders'], 0],
+  ['a counter', 'term', [], 1],
+])(
+  'a ghost variable is not silently ignored if the view shows %s',
+  async (_, key, problems, warnings) => {
+    const program = load(() => {
+      const constant = Math.random();
+      let leaders = 0;
+      const node = ({ context }: any) => ({
+        role: context.role,
+        [key]: key === 'id' ? constant : leaders,
+      });
+      return {
+        actions: assign(({ context }) =>
+          context['nodeIds'].length > 3 ? { role: ++leaders > 0 } : {},
+        ),
+        view: { node, invariant: () => (leaders === 3 ? '3 leaders' : undefined) },
+      };
+    });
+    const logs: string[] = [];
+    // The trial runs have only three nodes, so they see no leader.
+    const { results } = await runSimulation({
+      options: { ...options, nodeCount: 4 },
+      program,
+      onLog: (_node, text) => logs.push(text),
+    });
+    expect([results.findings.map(({ name }) => name), logs.length]).toEqual([problems, warnings]);
+  },
+);
