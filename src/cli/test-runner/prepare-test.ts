@@ -32,6 +32,7 @@ export async function prepareTest(
   if (isSimulated) {
     if (onNats) throw new UsageError('--nats cannot be combined with --simulate');
     const program = parseNodeArguments(await loadNode(bin), args);
+    warnIfStale(bin);
     return { options: withDisk(options, program), node: { bin, args, program } };
   }
   checkOptions(options, false);
@@ -39,9 +40,13 @@ export async function prepareTest(
   if (bin === '') return { options, node: { bin, args, onNats, launch: undefined } };
   const launch = await resolveLaunchCommand(bin, args);
   checkBinary(launch.bin);
+  warnIfStale(bin);
+  return { options, node: { bin, args, onNats, launch } };
+}
+
+function warnIfStale(bin: string): void {
   const outdated = getStaleBuildWarning(bin);
   if (outdated) process.stderr.write(`${outdated}\n`);
-  return { options, node: { bin, args, onNats, launch } };
 }
 
 /**
