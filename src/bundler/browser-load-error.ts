@@ -12,6 +12,7 @@ const WORKER_SOURCE = `(() => {
   for (const name of Object.getOwnPropertyNames(globalThis))
     if (nodeGlobals.includes(name) || (isBuiltin(name) && name !== 'console' && name !== 'crypto')) delete globalThis[name];
   globalThis.window = globalThis.self = globalThis;
+  globalThis.location = new URL('file:///player.html');
   const load = () => {
     try {
       (0, eval)(script);
