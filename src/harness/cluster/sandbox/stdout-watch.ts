@@ -1,5 +1,4 @@
 import fs from 'node:fs';
-import { patchFunction } from './patch-function.ts';
 import { getCurrentSandbox, type Sandbox } from './sandbox.ts';
 
 /** A sandbox that is notified when its node writes to stdout other than through `console`. */
@@ -12,10 +11,10 @@ const FILE_WRITERS = ['write', 'writeSync', 'writev', 'writevSync', 'writeFileSy
 
 /** All copies of this module share the state, because each function is patched only once. */
 const STATE_KEY = Symbol.for('maelstate.stdout');
-const state = ((fs as { [STATE_KEY]?: State })[STATE_KEY] ??= { consoles: new WeakSet() });
+const state = ((fs as { [STATE_KEY]?: State })[STATE_KEY] ??= { patched: new WeakSet() });
 
 interface State {
-  consoles: WeakSet<object>;
+  patched: WeakSet<object>;
   /** Whether `console` is about to write to stdout, or is writing to it. */
   isConsoleWrite?: boolean;
 }
@@ -33,18 +32,22 @@ function watchWriter<O extends object>(
   name: keyof O & string,
   isStdout: (firstArgument: unknown) => boolean,
 ): void {
-  patchFunction(owner, name, (real) => {
-    const fake = function (this: unknown, ...args: unknown[]) {
+  const real = owner[name];
+  if (typeof real !== 'function' || state.patched.has(real)) return;
+  // The function may be a test's spy, whose properties must stay current.
+  const watched = new Proxy(real, {
+    apply(target, self, args) {
       if (isStdout(args[0]) && !state.isConsoleWrite)
         (getCurrentSandbox() as StdoutListener | undefined)?.onStdoutWrite?.();
       try {
-        return Reflect.apply(real as () => unknown, this, args);
+        return Reflect.apply(target, self, args);
       } finally {
         state.isConsoleWrite = false;
       }
-    };
-    return fake as never;
+    },
   });
+  state.patched.add(watched);
+  Reflect.set(owner, name, watched);
 }
 
 /**
@@ -52,8 +55,8 @@ function watchWriter<O extends object>(
  * winston. Both read `console._stdout` just before they write.
  */
 function exemptConsole(): void {
-  if (state.consoles.has(console)) return;
-  state.consoles.add(console);
+  if (state.patched.has(console)) return;
+  state.patched.add(console);
   let stream: unknown = Reflect.get(console, '_stdout');
   Reflect.defineProperty(console, '_stdout', {
     get() {
