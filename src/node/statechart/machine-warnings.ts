@@ -108,8 +108,10 @@ function findAsyncCallbacks(machine: AnyStateMachine): string[] {
 function getSynchronousCallbacks({ kind, implementation }: MachinePart): Record<string, unknown[]> {
   if (kind === 'guards') return { 'as a guard': [implementation] };
   const { assignment, payload, event }: Partial<BuiltinActionFields> = Object(implementation);
+  // Unlike `Object.values`, this doesn't run getters.
+  const properties = Object.values(Object.getOwnPropertyDescriptors(assignment ?? {}));
   return {
-    'in assign()': [assignment, ...Object.values(assignment ?? {})],
+    'in assign()': [assignment, ...properties.map(({ value }) => value)],
     'in a reply': [payload],
     'to create an event': [event],
   };

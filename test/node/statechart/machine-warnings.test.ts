@@ -185,3 +185,12 @@ it('warns about an async function wherever its result is needed at once', () => 
   expect(getWarnings(() => ({})).flat()).toEqual([]);
   expect(getMachineWarnings(define({ entry: async () => {}, invoke: { src } }))).toEqual([]);
 });
+
+it('does not run a getter in an assignment', () => {
+  const entry = xstate.assign({
+    get total(): number {
+      throw new Error('too early');
+    },
+  });
+  expect(getMachineWarnings(define({ entry }))).toEqual([]);
+});
