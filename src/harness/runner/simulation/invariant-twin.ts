@@ -4,11 +4,13 @@
 //
 // The isolated run therefore gets a twin: a silent run of the same seed, in which the nodes and the
 // invariants share one instance. Sharing can change what the nodes do, so the twin's result counts
-// only when both runs have the same node views at the same time. Messages can't be compared instead,
+// only when both runs have the same node views at the same time, or when the invariant demonstrably
+// depends on its instance. Messages can't be compared instead of views,
 // because a shared message counter changes them harmlessly, and equal messages don't imply equal
 // views. To keep the runs alike, all instances draw the same random numbers while they load.
 import { inspect } from 'node:util';
 import type { NodeProgram } from '../../../node/api/define-node.ts';
+import { addFields } from '../../../node/wire/add-fields.ts';
 import type { HostMode } from '../../cluster/hosts/machine-host.ts';
 import { runInSandbox } from '../../cluster/sandbox/sandbox.ts';
 import { NodeSandbox } from '../../cluster/simulated-node/node-sandbox.ts';
@@ -21,7 +23,11 @@ import {
   isPureView,
   validateView,
 } from '../../cluster/simulated-node/validate-view.ts';
-import { type CapturedView, restoreView } from '../../cluster/simulated-node/view-checks.ts';
+import {
+  type CapturedView,
+  checkInvariant,
+  restoreView,
+} from '../../cluster/simulated-node/view-checks.ts';
 import {
   type RunningSimulation,
   runOnce,
@@ -65,7 +71,11 @@ export async function runWithTwin(
   mode: HostMode,
   program: NodeProgram,
 ): Promise<SimulationOutcome> {
-  const checks = new TwinChecks();
+  const checks = new TwinChecks(
+    // If the trials showed that sharing changes the run, only equal views make the twin relevant.
+    (check) =>
+      Boolean(mode.preservesRandom) && holds(program, check) !== holds(simulation.program, check),
+  );
   const twin = startRun({ options: simulation.options, program }, { reviewCheck: checks.record });
   let hasTwinThrown = false;
   const onStep = async (running: RunningSimulation) => {
@@ -83,20 +93,41 @@ export async function runWithTwin(
   const loadSeed = simulation.options.seed;
   const outcome = await runOnce(
     { ...simulation, onStep },
-    { ...mode, loadSeed, reviewCheck: checks.review },
+    { loadSeed, reviewCheck: checks.review, ...mode },
   );
   const disputed = checks.disputedViolation;
   if (disputed) simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
   return outcome;
 }
 
+/** Returns whether the state invariant of one instance accepts the views of a check. */
+function holds({ view }: NodeProgram, { views }: InvariantCheck): boolean {
+  try {
+    const nodes = views.map((captured) =>
+      addFields(restoreView(captured), { id: captured.node.id }),
+    );
+    return checkInvariant(validateView(view!), nodes) === undefined;
+  } catch {
+    return false;
+  }
+}
+
 /** The twin's invariant checks at the current simulated time. */
 class TwinChecks {
   #passed: InvariantCheck[] = [];
   #failed: InvariantCheck | undefined;
+  /** A failure of an earlier instant that had no equal views, and that only the twin can see. */
+  #overdue: InvariantCheck | undefined;
   #timeMs = 0;
   #twinViolation: InvariantCheck['violation'];
   #reportedViolation: InvariantCheck['violation'];
+
+  readonly #needsInstance: (check: InvariantCheck) => boolean;
+
+  /** @param needsInstance Returns whether another instance would misjudge the views of a check. */
+  constructor(needsInstance: (check: InvariantCheck) => boolean) {
+    this.#needsInstance = needsInstance;
+  }
 
   /** The violation, if only one of the runs has had one. */
   get disputedViolation(): InvariantCheck['violation'] {
@@ -109,6 +140,8 @@ class TwinChecks {
     if (timeMs === this.#timeMs) return;
     this.#timeMs = timeMs;
     this.#passed = this.#passed.slice(-1);
+    const isUnreported = this.#failed && !this.#reportedViolation;
+    if (isUnreported && this.#needsInstance(this.#failed!)) this.#overdue = this.#failed;
     this.#failed = undefined;
   }
 
@@ -119,14 +152,16 @@ class TwinChecks {
     return check;
   };
 
-  /** Replaces a check of the isolated run with the twin's check of the same views, if any. */
+  /** Replaces a check of the isolated run with the twin's check if one applies. */
   readonly review = (own: InvariantCheck): InvariantCheck => {
     const hasSameViews = ({ views }: InvariantCheck) =>
       views.length === own.views.length &&
       views.every((view, index) => areViewsAlike(view, own.views[index]!));
+    const applies = (check: InvariantCheck) => hasSameViews(check) || this.#needsInstance(check);
     let result = own;
-    if (this.#failed && hasSameViews(this.#failed)) result = this.#failed;
-    else if (hasFailed(own)) result = this.#passed.find(hasSameViews) ?? own;
+    if (this.#overdue) result = this.#overdue;
+    else if (this.#failed && hasSameViews(this.#failed)) result = this.#failed;
+    else if (hasFailed(own)) result = this.#passed.find(applies) ?? own;
     this.#reportedViolation ??= result.violation;
     return result;
   };

@@ -1,5 +1,6 @@
 import type { Results } from '../../checkers/checker.ts';
 import { createUnknownFinding } from '../../checkers/finding.ts';
+import { loadTwin, runWithTwin } from './invariant-twin.ts';
 import { runOnce, type Simulation, type SimulationOutcome } from './single-run.ts';
 
 /** The maximum numbers of nodes and of history events in a trial. */
@@ -14,6 +15,8 @@ interface TrialResult {
   needsIsolation: boolean;
   /** Whether the same seed produces the same history. */
   isDeterministic: boolean;
+  /** Whether the program has invariants, and a twin doesn't disturb it, as it would through a file. */
+  allowsTwin?: boolean;
 }
 
 const resultsByMachine = new WeakMap<object, TrialResult>();
@@ -30,17 +33,29 @@ export async function runTrials(simulation: Simulation): Promise<TrialResult> {
 }
 
 async function compareTrials(simulation: Simulation): Promise<TrialResult> {
-  const shared = await runTrial(simulation, false);
-  const isolated = await runTrial(simulation, true);
-  if (isolated === shared) return { needsIsolation: false, isDeterministic: true };
-  if (!simulation.program.another) return { needsIsolation: false, isDeterministic: false };
-  return { needsIsolation: true, isDeterministic: (await runTrial(simulation, true)) === isolated };
+  const isolation = { areModulesIsolated: true };
+  const runIsolated = () => runTrial(simulation, (trial) => runOnce(trial, isolation));
+  const shared = await runTrial(simulation, (trial) => runOnce(trial, {}));
+  const isolated = await runIsolated();
+  if (!simulation.program.another)
+    return { needsIsolation: false, isDeterministic: isolated === shared };
+
+  const needsIsolation = isolated !== shared;
+  const isDeterministic = !needsIsolation || (await runIsolated()) === isolated;
+  const twin = isDeterministic && loadTwin(simulation);
+  if (!twin) return { needsIsolation, isDeterministic };
+
+  // Ignore the twin's checks, so that only its side effects can change the history.
+  const besideTwin = await runTrial(simulation, (trial) =>
+    runWithTwin(trial, { ...isolation, reviewCheck: (own) => own }, twin),
+  );
+  return { needsIsolation, isDeterministic, allowsTwin: besideTwin === isolated };
 }
 
 /** Returns the start of the history of a run without faults. */
 async function runTrial(
   { program, options }: Simulation,
-  areModulesIsolated: boolean,
+  run: (trial: Simulation) => Promise<unknown>,
 ): Promise<string> {
   const { operations: _, nodeCount, ...rest } = options;
   const events: string[] = [];
@@ -52,7 +67,7 @@ async function runTrial(
       if (events.length >= TRIAL_EVENTS) running.interrupt();
     },
   };
-  await runOnce(trial, { areModulesIsolated });
+  await run(trial);
   return events.slice(0, TRIAL_EVENTS).join();
 }
 

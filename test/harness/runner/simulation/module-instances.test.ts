@@ -1,3 +1,4 @@
+import fs from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { assign, emit, setup } from 'xstate';
 import { z } from 'zod';
@@ -159,7 +160,7 @@ it.each([
 
 it.each([
   ['a random constant', 'id', ['3 leaders'], 0],
-  ['a counter', 'term', [], 1],
+  ['a counter', 'term', ['3 leaders'], 0],
 ])(
   'a ghost variable is not silently ignored if the view shows %s',
   async (_, key, problems, warnings) => {
@@ -187,3 +188,43 @@ it.each([
     expect([results.findings.map(({ name }) => name), logs.length]).toEqual([problems, warnings]);
   },
 );
+
+it('warns about a violation that only sharing causes, and does not report it', async () => {
+  const program = load(() => {
+    let term = 0;
+    const invariant = (nodes: any[]) =>
+      nodes.some((node) => node.term > 3) ? 'too high' : undefined;
+    return { actions: () => term++, view: { node: () => ({ term }), invariant } };
+  });
+  const logs: string[] = [];
+  const { results } = await runSimulation({
+    options: { ...options, nodeCount: 4 },
+    program,
+    onLog: (_node, text) => logs.push(text),
+  });
+  expect([results['valid?'], logs]).toEqual([true, [expect.stringContaining('another result')]]);
+});
+
+it('an invariant does not repeat side effects that the nodes read back', async () => {
+  let writes = 0; // Stands for a file, which each node empties when it starts.
+  const program = load(() => ({
+    context: () => ({ writes: (writes = 0) }),
+    actions: () => {
+      if (++writes > options.nodeCount) throw new Error('too many writes');
+    },
+    view: { node: () => ({}), invariant: () => undefined },
+  }));
+  expect(await getProblems(program)).toEqual([]);
+});
+
+it('a spy on a file function keeps counting during a simulation', async () => {
+  const { writevSync } = fs;
+  const spy = Object.assign((): number => spy.calls++, { calls: 0 });
+  fs.writevSync = spy;
+  try {
+    await getProblems(load(() => ({ actions: () => fs.writevSync(2, []) })));
+    expect((fs.writevSync as typeof spy).calls).toBeGreaterThan(0);
+  } finally {
+    fs.writevSync = writevSync;
+  }
+});
