@@ -70,3 +70,10 @@ test('the timeout of waitFor names the real I/O that an idle actor started', asy
   await actors.start('a');
   await expect(actors.waitFor('a', 'read')).rejects.toThrow('A machine started file I/O');
 });
+
+test("a spy that is added after startActors sees an action's timer", async () => {
+  const actors = startActors(createMachine({ entry: () => void setTimeout(() => {}, 7000) }));
+  const spy = jest.spyOn(globalThis, 'setTimeout');
+  await actors.start('a');
+  expect(spy).toHaveBeenCalledWith(expect.any(Function), 7000);
+});

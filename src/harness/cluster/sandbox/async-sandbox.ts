@@ -58,7 +58,8 @@ export function enableAsyncSandboxes(): void {
 
 /** Installs the fakes again if a test has enabled its own fake timers since. */
 export function restoreFakes(): void {
-  if (setTimeout !== patchedSetTimeout) installFakes();
+  // Jest's and Vitest's timers have a `clock`. A mere spy must keep seeing the machine's calls.
+  if (setTimeout !== patchedSetTimeout && 'clock' in setTimeout) installFakes();
 }
 
 function installFakes(): void {
