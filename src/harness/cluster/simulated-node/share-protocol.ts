@@ -1,4 +1,5 @@
 import type { NodeProgram } from '../../../node/api/define-node.ts';
+import { serializeState } from './serialize-state.ts';
 
 /**
  * Gives a new instance of a module the protocol of the original, whose validators are already
@@ -6,7 +7,10 @@ import type { NodeProgram } from '../../../node/api/define-node.ts';
  * variables and classes.
  */
 export function shareProtocol(instance: NodeProgram, { protocol }: NodeProgram): NodeProgram {
-  return containsFunction(protocol.specs) ? instance : { ...instance, protocol };
+  const canShare =
+    !containsFunction(protocol.specs) &&
+    serializeState(protocol.specs) === serializeState(instance.protocol.specs);
+  return canShare ? { ...instance, protocol } : instance;
 }
 
 /** Includes hidden properties, where TypeBox stores refinements. */

@@ -228,3 +228,11 @@ it('a spy on a file function keeps counting during a simulation', async () => {
     fs.writevSync = writevSync;
   }
 });
+
+it('instances do not share a protocol that has a different literal in each', () => {
+  const [first, second] = [1, 2].map((id) => ({
+    ...load(() => ({})),
+    protocol: defineProtocol({ note: message({ id: Type.Literal(id) }) }),
+  }));
+  expect(shareProtocol(second!, first!).protocol).toBe(second!.protocol);
+});
