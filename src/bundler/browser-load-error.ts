@@ -17,6 +17,8 @@ const WORKER_SOURCE = `(() => {
     try {
       (0, eval)(script);
     } catch (error) {
+      // Any other missing global, such as localStorage, can exist in a browser.
+      if (error instanceof ReferenceError && ![...nodeGlobals, 'module'].includes(error.message.split(' ')[0])) return;
       return String(error?.message ?? error);
     }
   };

@@ -160,6 +160,7 @@ it.each([
     ["const end = Buffer.from('a');", 'Buffer'],
     ["const end = process.on('exit', () => {});", 'process.on'],
     ["import { end } from './prefers-os.cjs';", undefined],
+    ["const end = typeof window === 'object' && [location.search, history.length];", undefined],
     ["import { end } from './tries-os.cjs';", undefined],
     [
       'const end = [new Headers(), crypto.randomUUID(), new TextEncoder(), process.env.A];',
