@@ -138,3 +138,27 @@ test.each([
   const stack = ['Error', ...files.map((file) => `    at /app/${file}:1:1`)].join('\n');
   expect(describeFailedPackage({ stack })).toBe(expected);
 });
+
+test('a bundle whose package needs no files runs without access to them, and from node -e', () => {
+  installPackage(project, 'homes', { 'index.js': 'exports.getHome = () => __dirname;' });
+  const { code } = build(`import { getHome } from 'homes'; console.log(typeof getHome);`);
+  const file = write('built.mjs', code);
+  const permission = ['--permission', '--experimental-permission'].find((flag) =>
+    process.allowedNodeEnvironmentFlags.has(flag),
+  );
+  for (const args of [
+    [permission!, `--allow-fs-read=${file}`, file],
+    ['-e', `import(${JSON.stringify(file)})`],
+  ])
+    expect(spawnSync(process.execPath, args, { encoding: 'utf8' }).stdout).toBe('function\n');
+});
+
+test('a file that a package loads by a computed name has a parent with a file name', () => {
+  installPackage(project, 'parents', {
+    'index.js': `module.exports = (name) => require('parents/' + name);`,
+    'child.js': 'module.exports = typeof module.parent.filename;',
+  });
+  expect(run(build(`import load from 'parents'; console.log(load('child'));`).file).stdout).toBe(
+    'string\n',
+  );
+});

@@ -139,7 +139,7 @@ function readVersion({ directory }: InstalledPackage): string | undefined {
 const generateRuntime = (packages: Record<string, BundledPackage>) => `
 function __packageRuntime() {
   return (__packageRuntime.instance ??= (${createPackageRuntime})(
-    typeof __filename === 'string' ? __filename : globalThis.process.argv[1],
+    typeof __filename === 'string' ? __filename : globalThis.process.argv[1] ?? 'bundle',
     ${JSON.stringify(packages)},
   ));
 }`;

@@ -24,10 +24,18 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
   const { process } = globalThis;
   const { existsSync, readFileSync } = process.getBuiltinModule('node:fs');
   const { createRequire, Module } = process.getBuiltinModule('node:module');
-  const { dirname } = process.getBuiltinModule('node:path');
-  const bundleRequire = createRequire(bundleFile);
+  const { dirname, resolve: resolvePath } = process.getBuiltinModule('node:path');
+  const bundleRequire = createRequire(resolvePath(bundleFile));
   const loaders = new globalThis.Map<string, Loader>();
   const replacedByDirectory: Record<string, boolean> = {};
+
+  function isAccessible(file: string): boolean {
+    try {
+      return existsSync(file);
+    } catch {
+      return false; // The permission model of Node.js denies access.
+    }
+  }
 
   /** Returns whether another version is now installed in the package's place. */
   const isReplaced = (owner: BundledPackage) =>
@@ -77,7 +85,10 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
    */
   function loadFromDisk(file: string, owner: BundledPackage): unknown {
     // Without a parent, some modules assume that they are the main program.
-    const loaded = new Module(file, new Module(bundleFile));
+    const loaded = new Module(
+      file,
+      globalThis.Object.assign(new Module(bundleFile), { filename: bundleFile }),
+    );
     loaded.require = createPackageRequire(file, owner);
     loaders.set(file, () => loaded.exports);
     try {
@@ -120,7 +131,7 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
       const loader = createLoader(
         owner
           ? (...args) => {
-              if (isReplaced(owner) || !existsSync(file)) {
+              if (isReplaced(owner) || !isAccessible(file)) {
                 try {
                   const isMismatch = owner.importsAddon && isReplaced(owner);
                   bind(
