@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
-import { type AnyActorLogic, createMachine, fromCallback, fromPromise } from 'xstate';
+import { type AnyActorLogic, createMachine, fromCallback, fromPromise, log } from 'xstate';
 
 const throwing = (create: () => unknown) => () => {
   throw create();
@@ -23,6 +23,7 @@ test.each<[string, unknown, RegExp]>([
   ['an object', { message: 'refused', input: 'secret' }, /: refused$/],
   ['an object without a message', { input: 'secret' }, /keys \[ 'input' \]$/],
   ['a string', 'Cookie: secret', /: Cookie: \(hidden\)$/],
+  ['a URL', 'postgres://app:secret@db/shop', /app:\(hidden\)@db/],
   ['null', null, /: null$/],
 ])('the log has only the masked message and the stack of %s', async (_, thrown, pattern) => {
   const lines = await readLog([fromCallback(throwing(() => thrown))]);
@@ -47,4 +48,11 @@ test('the log has the properties of a plain object that an action throws', async
 
 test('a promise creator that throws into onError is not logged', async () => {
   expect(await readLog([fromPromise(throwing(() => new Error('declined')))])).toEqual([]);
+});
+
+test('log() prints its label although a getter of the value throws', async () => {
+  const value = Object.defineProperty({}, 'total', { get: throwing(Error), enumerable: true });
+  const actors = startActors(createMachine({ entry: log(() => value, 'label') }));
+  await actors.start('a');
+  expect(actors.logs).toContainEqual(expect.stringContaining('label'));
 });
