@@ -53,3 +53,10 @@ export function parseStatePath(machine: AnyStateMachine, name: StateValue): Stat
 export function stringifyStateValue(value: StateValue): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
+
+/** The start of `waits` if a step threw. It is stored, so it can't change. */
+export const WAITS_FOR_FIX = 'Waiting for a machine version that fixes this error: ';
+
+/** Returns whether an actor waits because of an error. Unlike a blocked migration, that can be temporary. */
+export const isWaitingAfterError = ({ waits }: { waits?: string | undefined }): boolean =>
+  waits?.startsWith(WAITS_FOR_FIX) ?? false;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
+import { actorRef } from 'maelstate/client';
 import { startActors } from 'maelstate/testing';
-import { assign, createMachine, fromCallback } from 'xstate';
+import { assign, createMachine, fromCallback, sendTo } from 'xstate';
 
 class Decimal {
   digits = [9];
@@ -93,4 +94,55 @@ test('an actor becomes stuck if the last event of its invocation cannot be store
   const stuck = [];
   for await (const { id } of actors.list({ status: 'stuck' })) stuck.push(id);
   expect(stuck).toEqual(['a']);
+});
+
+describe('an actor whose migrate hook threw only at startup', () => {
+  async function upgrade() {
+    const world = { isReady: false, refunds: 0 };
+    const config = {
+      id: 'order',
+      on: {
+        pay: { actions: sendTo(actorRef('bank', 'b'), { type: 'unknown' }) },
+        'maelstate.undelivered': { actions: () => world.refunds++ },
+      },
+    };
+    const bankIn = (initial: string) =>
+      createMachine({
+        id: 'bank',
+        initial,
+        states: { [initial]: {} },
+        on: { unknown: { guard: () => JSON.parse('') } },
+      });
+    const { order, bank } = startActors({
+      order: createMachine({ ...config, version: '1' }),
+      bank: bankIn('open'),
+    });
+    await bank.start('b');
+    await bank.restart(bankIn('renamed')); // The blocked migration holds the delivery back.
+    await order.send('a', { type: 'pay' });
+    await order.restart({
+      default: createMachine({ ...config, version: '2' }),
+      migrate(snapshot: any) {
+        if (!world.isReady) throw new Error('not loaded');
+        return snapshot;
+      },
+    });
+    await order.pass(1000);
+    world.isReady = true;
+    return { order, world, rejectPayment: () => bank.restart(bankIn('open')) };
+  }
+
+  test('is resumed by a list', async () => {
+    const statuses = [];
+    for await (const { status } of (await upgrade()).order.list()) statuses.push(status);
+    expect(statuses).toEqual(['active']);
+  });
+
+  test('is told about an undelivered event', async () => {
+    const { order, world, rejectPayment } = await upgrade();
+    expect(world.refunds).toBe(0);
+    await rejectPayment();
+    await order.pass(60_000);
+    expect(world.refunds).toBe(1);
+  });
 });
