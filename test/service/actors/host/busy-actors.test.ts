@@ -125,3 +125,12 @@ test('a backlog of wakeups runs in order, with limited concurrency', async () =>
   await flushPromises();
   expect(woken).toEqual(ids);
 });
+
+test('a start does not join an attempt that precedes a deletion', async () => {
+  const { fixture, unblock } = await startBusyAccount();
+  const start = () => fixture.host.serve({ type: 'start', id: 'a', key: 'p' });
+  const end = () => fixture.host.serve({ type: 'end', id: 'a' });
+  const responses = Promise.all([start(), end(), end(), start()]);
+  unblock();
+  expect((await responses).at(-1)).toMatchObject({ isNew: true });
+});

@@ -9,6 +9,12 @@ export class QueuedCommands {
   /** By idempotency record. A running attempt isn't listed, because its result can predate a retry. */
   readonly #attempts = new Map<string, { command: ActorCommand; response: Promise<object> }>();
 
+  /** Call this for an `end`. A later command must see the actor as that request leaves it. */
+  forgetActor(id: string): void {
+    for (const [key, { command }] of this.#attempts)
+      if (command.id === id && command.type !== 'end') this.#attempts.delete(key);
+  }
+
   /** @param enqueue Queues the command behind another turn, and calls `onStart` when its turn begins. */
   joinOrEnqueue(
     command: ActorCommand,
