@@ -146,3 +146,16 @@ describe('an actor whose migrate hook threw only at startup', () => {
     expect(world.refunds).toBe(1);
   });
 });
+
+test('end() deletes an actor whose migration was blocked, even if it would now succeed', async () => {
+  const actors = startActors(createMachine({ version: '1', initial: 'a', states: { a: {} } }));
+  await actors.start('a');
+  const hook: { result?: { value: string } } = {};
+  await actors.restart({
+    default: createMachine({ version: '2', initial: 'z', states: { z: {} } }),
+    migrate: () => hook.result as never,
+  });
+  expect(await actors.get('a')).toMatchObject({ status: 'waiting' });
+  hook.result = { value: 'z' };
+  expect(await actors.end('a')).toMatchObject({ isGone: true });
+});
