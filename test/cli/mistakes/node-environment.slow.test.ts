@@ -50,9 +50,9 @@ describe('a write to stdout', () => {
       'console.log(text); console.table([1]); console._stdout.write(text); writeSync(2, text)',
       false,
     ],
-  ])('gets a warning exactly if a process fails: %s', async (code, fails) => {
+  ])('gets a warning exactly if it corrupts the output of a process: %s', async (code, fails) => {
     writeNode(String.raw`import fs, { writeSync } from 'node:fs'; const text = 'hello\n';`, code);
-    expect((await run(test)).status !== 0).toBe(fails);
+    expect((await run(test)).stdout.includes('a line that is not JSON')).toBe(fails);
     for (const { status, stdout } of [
       await run(`${test} --simulate`),
       await runScript('simulate.ts'),
