@@ -9,6 +9,7 @@ import type { ActorFilter } from './actor-filter.ts';
  */
 export interface ActorConditions {
   status?: string | undefined;
+  ignoresErrorWaits?: boolean | undefined;
   /** The name of a state that must be active, split at its dots. Adjacent segments can belong to one key. */
   state?: readonly string[] | undefined;
   /** The states that have the tag. `choices` are the positions in `path` whose parent isn't parallel. */
@@ -18,7 +19,7 @@ export interface ActorConditions {
 }
 
 export function toActorConditions(machine: AnyStateMachine, filter: ActorFilter): ActorConditions {
-  const { state, tag, status, context = {} } = filter;
+  const { state, tag, status, ignoresErrorWaits, context = {} } = filter;
   // A backslash escapes a dot in a state name.
   const path = state === undefined || state.includes('\\') ? undefined : state.split('.');
   // A list must see every actor in an unknown state, to tell a removed state from a misspelled one.
@@ -29,6 +30,7 @@ export function toActorConditions(machine: AnyStateMachine, filter: ActorFilter)
   }
   return {
     status,
+    ignoresErrorWaits,
     state: path,
     tagged: tag === undefined ? undefined : [...findTagged(machine.root, tag, [])],
     context: Object.entries(context).map(([contextPath, text]) => ({

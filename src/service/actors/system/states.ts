@@ -60,3 +60,8 @@ export const WAITS_FOR_FIX = 'Waiting for a machine version that fixes this erro
 /** Returns whether an actor waits because of an error. Unlike a blocked migration, that can be temporary. */
 export const isWaitingAfterError = ({ waits }: { waits?: string | undefined }): boolean =>
   waits?.startsWith(WAITS_FOR_FIX) ?? false;
+
+/** Returns an actor as it was before an error made it wait. */
+export const ignoreErrorWait = <Actor extends { waits?: string | undefined }>(
+  actor: Actor,
+): Actor => (isWaitingAfterError(actor) ? { ...actor, waits: undefined } : actor);

@@ -29,6 +29,10 @@ export class ActorCounts {
     return [...this.#groups.values(), ...this.#running.values()];
   }
 
+  get mayHaveWaitingActors(): boolean {
+    return this.bytes === undefined || this.groups.some(({ status }) => status === 'waiting');
+  }
+
   /** @param summarize must read the table after it is called */
   async scan(summarize: () => Promise<ActorSummary>): Promise<void> {
     const pending: [number, Group][] = [];

@@ -1,4 +1,5 @@
 import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
+import { WAITS_FOR_FIX } from '../../actors/system/states.ts';
 import type { SqlValue } from '../connection/statement.ts';
 import { listShards } from '../shards/layout.ts';
 import { toJsonb } from './rows.ts';
@@ -22,11 +23,12 @@ type ContextCondition = NonNullable<ActorConditions['context']>[number];
  */
 export function buildFilter(
   tables: Tables,
-  { status, state, tagged, context = [] }: ActorConditions,
+  { status, ignoresErrorWaits, state, tagged, context = [] }: ActorConditions,
   bind: Bind,
 ): string {
   const parts = [NO_FILTER];
   if (status === 'stuck') parts.push(mayBeStuck(tables, bind));
+  else if (ignoresErrorWaits) parts.push(anyOf(["status = 'active'", mayWaitAfterError(bind)]));
   else if (status !== undefined) parts.push(`status = ${bind(status)}`);
   if (state && state.length <= MAX_STATE_SEGMENTS) {
     const paths = listPossiblePaths(state);
@@ -38,6 +40,9 @@ export function buildFilter(
 }
 
 const anyOf = (conditions: string[]) => `(${conditions.join(' OR ')})`;
+
+const mayWaitAfterError = (bind: Bind) =>
+  `status = 'waiting' AND strpos(data, ${bind(WAITS_FOR_FIX)}) > 0`;
 
 /** Only an actor with running work can be stuck, and such an actor has no positive wake time. */
 function mayBeStuck(tables: Tables, bind: Bind): string {

@@ -29,6 +29,15 @@ function testErrors(getStorage: () => object): void {
   );
 
   test(
+    'a list of active actors retries a migration that threw',
+    async () => {
+      const { stdout } = await run('late-migration.ts', getStorage());
+      expect(JSON.parse(stdout)).toEqual({ before: [], after: ['a', 'b', 'c'] });
+    },
+    TIMEOUT_MS,
+  );
+
+  test(
     'an error after close() goes to the log, or to stderr if the log throws',
     async () => {
       const { stdout, stderr } = await run('late-errors.ts', getStorage());

@@ -3,6 +3,7 @@ import { createMachine, fromCallback, fromPromise } from 'xstate';
 import { listActors, listAfter } from '../../../../src/service/actors/queries/list-actors.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
+import { WAITS_FOR_FIX } from '../../../../src/service/actors/system/states.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 
 const machine = createMachine({ id: 'lamp', initial: 'off', states: { off: {}, on: {} } });
@@ -131,4 +132,14 @@ test('listActors reports an actor as stuck only if a promise has run for 10 minu
     await flushPromises();
   }
   expect(await stuck()).toMatchObject({ actors: [{ id: '3', running: [{ times: 5 }] }] });
+});
+
+test('listActors also reports the first waiting actor of the next page, which may resume', async () => {
+  const waits = `${WAITS_FOR_FIX}not loaded`;
+  const actor: PersistedActor = { version: 1, status: 'active', value: 'on', text: '{}', waits };
+  const actors = Object.entries({ a: actor, b: actor, c: actor });
+  const reported = new Set();
+  const query = { status: 'active', ignoresErrorWaits: true, limit: 1 };
+  await listActors(machine, actors, query, 0, (id) => reported.add(id));
+  expect(reported).toEqual(new Set(['a', 'b']));
 });
