@@ -128,3 +128,28 @@ it('the checker throws if a shallow copy makes a valid history fail', () => {
   ];
   expect(() => checkLinearizability(model, history)).toThrow('mutated its state');
 });
+
+it('a state with only private fields gets no extra search, which would mutate it further', () => {
+  class Keys {
+    readonly #keys: Set<string>;
+    constructor(keys?: Set<string>) {
+      this.#keys = new Set(keys);
+    }
+    step(key: string, isPresent?: boolean) {
+      if (isPresent === undefined) return new Keys(this.#keys.add(key));
+      return this.#keys.has(key) === isPresent ? this : REFUSED;
+    }
+  }
+  const model: Model<Keys, string, boolean> = {
+    name: 'keys',
+    initial: new Keys(),
+    describe: String,
+    step: (keys, input, output) => keys.step(input, output),
+  };
+  const history = [
+    { process: 0, call: 0, return: 1, input: 'a' },
+    { process: 0, call: 2, return: 3, input: 'b', output: false },
+    { process: 0, call: 4, return: 5, input: 'b' },
+  ];
+  expect(checkLinearizability(model, history).valid).toBe(true);
+});
