@@ -183,3 +183,19 @@ it.each([
     }
   });
 });
+
+it('verify accepts a module variable that changes only the order of a final read', async () => {
+  write(
+    'node.ts',
+    `import { defineProtocol, Json, reply, request } from 'maelstate';
+     import { assign, setup } from 'xstate';
+     let reads = 0;
+     const store = assign({ elements: ({ context, event }) => [...context.elements, event.body.element] });
+     const schemas = defineProtocol({ add: request({ element: Json }), read: request({}, { value: Json }) });
+     export default setup({ schemas }).createMachine({
+       context: { elements: [] },
+       on: { add: { actions: [store, reply()] }, read: { actions: reply(({ context: { elements } }) => ({ value: reads++ % 3 ? elements : elements.toReversed() })) } },
+     });`,
+  );
+  expect(await run('verify --node-count 1 --operations 2', 'g-set')).toMatchObject({ status: 0 });
+});
