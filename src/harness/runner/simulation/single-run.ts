@@ -150,9 +150,10 @@ export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun
       );
     guard.countEvent();
     host.afterEvent();
-    return hasNodeMicrotasks() ? settlePromises() : undefined;
+    return hasNodeMicrotasks() || host.loadIo.isPending ? settlePromises() : undefined;
   };
   const settlePromises = async () => {
+    if (host.loadIo.isPending) await host.loadIo.finish();
     while (hasNodeMicrotasks()) {
       await drainNodeMicrotasks();
       host.afterPromises();
