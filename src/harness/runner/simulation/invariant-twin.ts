@@ -28,6 +28,7 @@ import {
   checkInvariant,
   restoreView,
 } from '../../cluster/simulated-node/view-checks.ts';
+import { setDiscardsAppends } from './discard-appends.ts';
 import {
   type RunningSimulation,
   runOnce,
@@ -37,7 +38,7 @@ import {
 } from './single-run.ts';
 
 const DISAGREEMENT_WARNING =
-  "An invariant gives another result if the nodes share their module. The verdict is that of separate modules, in which the invariant can't see the nodes' classes, symbols, or module variables. If it needs them, return plain data from view.node instead.";
+  "An invariant gives another result if the nodes share their module. The verdict is that of separate modules, in which view.node sees only its own node's variables. Return plain data about one node from view.node, and combine the nodes' data in the invariant.";
 
 const ignore = () => {};
 
@@ -57,7 +58,9 @@ export function loadTwin({
     warn: ignore,
     crash: ignore,
   });
+  setDiscardsAppends(true);
   const twin = sandbox.withSeparateRandom(() => runInSandbox(sandbox, another));
+  setDiscardsAppends(false);
   if (twin?.view) validateView(twin.view, { shouldWarn: false }); // The original view has warned.
   return twin;
 }
@@ -76,19 +79,23 @@ export async function runWithTwin(
     (check) =>
       Boolean(mode.preservesRandom) && holds(program, check) !== holds(simulation.program, check),
   );
+  setDiscardsAppends(true);
   const twin = startRun({ options: simulation.options, program }, { reviewCheck: checks.record });
+  setDiscardsAppends(false);
   let hasTwinThrown = false;
   const onStep = async (running: RunningSimulation) => {
     await simulation.onStep?.(running);
     const { nextDueMs } = running;
     checks.advanceTo(nextDueMs);
     if (hasTwinThrown) return;
+    setDiscardsAppends(true);
     try {
       while (!twin.getOutcome() && twin.running.nextDueMs <= nextDueMs) await twin.step();
     } catch {
       // `checks` has any error of the view. Other errors count only if the isolated run has them.
       hasTwinThrown = true;
     }
+    setDiscardsAppends(false);
   };
   const loadSeed = simulation.options.seed;
   const outcome = await runOnce(
