@@ -11,6 +11,11 @@ const READ = "require('fs').readFileSync";
 export const fixturePackages = {
   'by-dirname': { 'index.js': `module.exports = () => ${READ}(__dirname + '/data.txt', 'utf8');` },
   '@scope/by-filename': { 'index.js': `module.exports = () => ${READ}(__filename).length;` },
+  'with-license': {
+    'index.js': `/*!\n * A license.\n */\n'use strict';\nmodule.exports = require('./read');`,
+    'read.js': `/*! One. */ /** @license Two */\n//! Three.\n'use strict';
+      module.exports = () => ${READ}(__dirname + '/data.txt', 'utf8');`,
+  },
   'by-resolve': {
     'index.js': `module.exports = () => ${READ}(require.resolve('./data.txt'), 'utf8');`,
   },

@@ -5,11 +5,12 @@ import { findInstalledPackage, type InstalledPackage } from './installed-package
 import { type BundledPackage, createPackageRuntime } from './package-runtime.ts';
 
 /**
- * The start of the call in which Rolldown wraps a CommonJS module. A package that was bundled
- * before it was published has similar calls, but they follow the definition of their helper.
+ * The start of the call in which Rolldown wraps a CommonJS module. License comments can precede it.
+ * A package that was bundled before it was published has similar calls, but they follow the
+ * definition of their helper.
  */
 const COMMONJS_WRAPPER =
-  /^((?:\s*\/\/.*\n)*\s*var \S+ = (?:\/\* @__PURE__ \*\/ )?)(__commonJS[\w$]*)\(/;
+  /^((?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*var \S+ = (?:\/\* @__PURE__ \*\/ )?)(__commonJS[\w$]*)\(/;
 
 /** A `require` of a fixed name that survives bundling names a built-in or missing module, or an addon. */
 const FIXED_REQUIRE = /\brequire\("[^"]*"\)/g;
