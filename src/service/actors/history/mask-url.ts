@@ -13,6 +13,12 @@ export function maskUrl(original: URL | URLSearchParams): URL | URLSearchParams 
   return url;
 }
 
+/** Like `maskUrl`, but for the URLs in a message, which are often there because they can't be parsed. */
+export const maskUrlsInText = (text: string): string =>
+  text.replaceAll(/(?<=:\/\/)[^\s/]\S*/g, (url) =>
+    url.replace(/^(?:[^/:]*:(?!\d+\/).*|[^/]*)@/, `${REDACTED}@`).replace(/\?.+/, `?${REDACTED}`),
+  );
+
 /** Masks a URL, or the URLs among the direct members of a value. The log prints no URL that is nested more deeply. */
 export function maskPrintedUrls(value: unknown): unknown {
   if (isUrl(value)) return maskUrl(value);

@@ -23,7 +23,10 @@ test.each<[string, unknown, RegExp]>([
   ['an object', { message: 'refused', input: 'secret' }, /: refused$/],
   ['an object without a message', { input: 'secret' }, /keys \[ 'input' \]$/],
   ['a string', 'Cookie: secret', /: Cookie: \(hidden\)$/],
-  ['a URL', 'postgres://app:secret@db/shop', /app:\(hidden\)@db/],
+  ['a URL', 'postgres://app:secret@db/shop', /\/\(hidden\)@db\/shop$/],
+  ['a URL with an unescaped password', 'smtp://me@a.test:secret/1@mail', /\/\(hidden\)@mail$/],
+  ['a URL with a token', 'https://secret@git/repo', /\/\(hidden\)@git\/repo$/],
+  ['a URL with a query', 'wss://feed:80/@me?token=secret', /feed:80\/@me\?\(hidden\)$/],
   ['null', null, /: null$/],
 ])('the log has only the masked message and the stack of %s', async (_, thrown, pattern) => {
   const lines = await readLog([fromCallback(throwing(() => thrown))]);
