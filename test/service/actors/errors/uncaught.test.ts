@@ -59,3 +59,14 @@ test('log() prints its label although a getter of the value throws', async () =>
   await actors.start('a');
   expect(actors.logs).toContainEqual(expect.stringContaining('label'));
 });
+
+test('log() ends although a getter always returns a new object', async () => {
+  let reads = 0;
+  const createMoney = (cents: number): object => ({
+    get negated() {
+      return ++reads < 1_000_000 && createMoney(-cents);
+    },
+  });
+  await startActors(createMachine({ entry: log(() => createMoney(1)) })).start('a');
+  expect(reads).toBeLessThan(1_000_000);
+});
