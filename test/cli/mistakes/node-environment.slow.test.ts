@@ -226,3 +226,8 @@ it.each([`appendFileSync('log', '.')`, `writeFileSync('log', '.', { flag: 'a' })
     expect(stdout).toContain(` ${statSync(join(lab.folder, 'log')).size} total`);
   },
 );
+
+it('build reports the first error of a module that cannot be loaded twice', async () => {
+  writeNode(`import fs from 'node:fs'; fs.mkdirSync('cache'); throw new Error('no API key');`);
+  expect((await lab.run(['build', 'node.ts', '-o', 'built'])).stderr).toContain('no API key');
+});
