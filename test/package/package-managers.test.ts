@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { createLab } from '../support/processes/lab-process.ts';
@@ -38,4 +38,15 @@ test('new keeps suggesting npx if npx starts a copy that pnpm installed', () => 
   const args = ['node_modules/maelstate/bin/maelstate', 'new', 'mine'];
   const stdout = execFileSync(process.execPath, args, { cwd, env, encoding: 'utf8' });
   expect(stdout).toMatch(/npx maelstate test[^]*pnpm add -D .* && npx tsc/);
+});
+
+test('new writes a test script that does not need pnpm', () => {
+  const cwd = join(folder, 'script');
+  mkdirSync(join(cwd, 'node_modules/vitest'), { recursive: true });
+  symlinkSync(root, join(cwd, 'node_modules/maelstate'));
+  for (const file of ['package.json', 'node_modules/vitest/package.json'])
+    writeFileSync(join(cwd, file), '{}');
+  const args = ['node_modules/maelstate/bin/maelstate', 'new', 'mine'];
+  execFileSync(process.execPath, args, { cwd, env: { npm_config_user_agent: 'pnpm/1.0.0' } });
+  expect(readFileSync(join(cwd, 'package.json'), 'utf8')).toContain('"npx vitest run ');
 });

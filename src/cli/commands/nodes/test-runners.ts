@@ -12,6 +12,8 @@ export interface TestRunner {
   module: TestRunnerModule;
   /** Runs the test files that follow it. */
   command: string;
+  /** Replaces `command` in the `test` script. */
+  script?: string;
   /** The arguments that make `command` run every test outside the store. */
   allTests?: string;
   /** The packages that must be installed. */
@@ -29,6 +31,8 @@ export const testRunners = {
     name: 'vitest',
     module: 'vitest',
     command: `${packageManager.exec} vitest run`,
+    // The script also runs where only npm is installed.
+    script: isPlugAndPlay ? 'vitest run' : 'npx vitest run',
     allTests: '--exclude "store/**"',
     packages: ['vitest'],
   },
