@@ -30,6 +30,10 @@ export const fixturePackages = {
       var require_a = __commonJS({ a: () => __dirname }), require_b = __commonJS({ b: () => '/' });
       globalThis.registeredFrom = require_a() + require_b();\n//! A license.`,
   },
+  'with-namespace-of-script': {
+    'index.mjs': `import * as script from './script.js'; export default () => typeof Object(script);`,
+    'script.js': `globalThis.getDirectory = () => __dirname;`,
+  },
   // The locale must register itself with the bundled copy of the package.
   'by-computed-require': {
     'index.js': `const load = require;

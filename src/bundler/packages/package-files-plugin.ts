@@ -12,6 +12,9 @@ import { type BundledPackage, createPackageRuntime } from './package-runtime.ts'
 const COMMONJS_WRAPPER =
   /^((?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*var \S+ = (?:\/\* @__PURE__ \*\/ )?)(__commonJS[\w$]*)\(/;
 
+/** Rolldown declares a variable for other modules if they import a script lazily or as a namespace. */
+const SHARED_VARIABLE = /__esm|\bvar \S+_exports\S* = /;
+
 /** A `require` of a fixed name that survives bundling names a built-in or missing module, or an addon. */
 const FIXED_REQUIRE = /\brequire\("[^"]*"\)/g;
 
@@ -111,8 +114,8 @@ async function editCommonJsModule(
       code: code.replace(COMMONJS_WRAPPER, (_, start, wrapper) => start + define(wrapper)),
       usesLocation,
     };
-  // Rolldown inlines a script that has no exports, unless it is imported lazily.
-  if (!usesLocation || needsOwnScript || code.includes('__esm')) return { code, usesLocation };
+  // Rolldown inlines a script that has no exports. A function would hide any variable that it adds.
+  if (!usesLocation || needsOwnScript || SHARED_VARIABLE.test(code)) return { code, usesLocation };
   return { code: `${define('(body) => body')}() => {${code}})();`, usesLocation };
 }
 
