@@ -68,7 +68,7 @@ export async function runInWatchMode(
 
 /** Returns a directory, its subdirectories that contain source files, and the directories of `files`. */
 const listSourceDirectories = (folder: string, files: readonly string[] = []) =>
-  new Set([folder, ...[...files, ...walkSourceFiles(folder)].map(dirname)]);
+  new Set([folder, ...[...files.filter(existsSync), ...walkSourceFiles(folder)].map(dirname)]);
 
 /** Runs a build command, and throws a `UsageError` with its output if it fails. */
 async function runBuild(command: string): Promise<void> {

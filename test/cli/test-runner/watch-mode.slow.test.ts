@@ -1,8 +1,8 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createLab, labBin } from '../../support/processes/lab-process.ts';
 
 const lab = createLab();
 const echo = readFileSync(join(import.meta.dirname, '../../../machines/echo/echo.ts'), 'utf8');
@@ -40,4 +40,24 @@ it('maelstate test --watch exits when it cannot save results', async () => {
   clearTimeout(timer);
   expect(stderr).toMatch(/Cannot write .*store\/echo/);
   expect(status).toBe(255);
+});
+
+it('maelstate test --watch continues after an imported directory is renamed', async () => {
+  const file = writeNode('moving');
+  const [before, after] = [join(lab.folder, 'moving/old'), join(lab.folder, 'moving/new')];
+  mkdirSync(before);
+  writeFileSync(join(before, 'setup.ts'), 'globalThis.isReady = true;');
+  writeFileSync(file, `import './old/setup.ts';\n${echo}`);
+  const build = 'build mine.ts -o built.cjs';
+  await lab.start(build.split(' '), 'moving').end;
+  const args = [...command.with(4, 'built.cjs'), `'${labBin}' ${build}`];
+  const { child, end } = lab.start(args, 'moving');
+  let text = '';
+  child.stdout?.on('data', (chunk) => (text += chunk));
+  await eventually(async () => expect(text).toMatch(/^VALID /));
+  renameSync(before, after);
+  writeFileSync(file, `import './new/setup.ts';\n${echo}`);
+  await eventually(async () => expect(text).toMatch(/\nVALID /));
+  child.kill('SIGINT');
+  expect(await end).toMatchObject({ status: 0 });
 });
