@@ -13,11 +13,13 @@ const WORKER_SOURCE = `(() => {
     if (nodeGlobals.includes(name) || (isBuiltin(name) && name !== 'console' && name !== 'crypto')) delete globalThis[name];
   globalThis.window = globalThis.self = globalThis;
   globalThis.location = new URL('file:///player.html');
+  globalThis.addEventListener = () => {};
+  globalThis.localStorage = globalThis.sessionStorage = { getItem: () => null, setItem() {}, removeItem() {} };
   const load = () => {
     try {
       (0, eval)(script);
     } catch (error) {
-      // Any other missing global, such as localStorage, can exist in a browser.
+      // Any other missing global, such as document, can exist in a browser.
       if (error instanceof ReferenceError && ![...nodeGlobals, 'module'].includes(error.message.split(' ')[0])) return;
       return String(error?.message ?? error);
     }

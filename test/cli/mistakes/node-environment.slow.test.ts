@@ -161,6 +161,10 @@ it.each([
     ["const end = process.on('exit', () => {});", 'process.on'],
     ["import { end } from './prefers-os.cjs';", undefined],
     ["const end = typeof window === 'object' && [location.search, history.length];", undefined],
+    [
+      "const end = typeof window === 'object' && [window.localStorage.getItem('a'), window.addEventListener('error', () => {})];",
+      undefined,
+    ],
     ["import { end } from './tries-os.cjs';", undefined],
     [
       'const end = [new Headers(), crypto.randomUUID(), new TextEncoder(), process.env.A];',
