@@ -26,6 +26,7 @@ import {
 import {
   type CapturedView,
   checkInvariant,
+  checkTransitionInvariant,
   restoreView,
 } from '../../cluster/simulated-node/view-checks.ts';
 import { setDiscardsAppends } from './discard-appends.ts';
@@ -107,13 +108,21 @@ export async function runWithTwin(
   return outcome;
 }
 
-/** Returns whether the state invariant of one instance accepts the views of a check. */
+/** Returns whether the invariants of one instance accept the views of a check. */
 function holds({ view }: NodeProgram, { views }: InvariantCheck): boolean {
   try {
     const nodes = views.map((captured) =>
       addFields(restoreView(captured), { id: captured.node.id }),
     );
-    return checkInvariant(validateView(view!), nodes) === undefined;
+    const checked = validateView(view!);
+    return (
+      checkInvariant(checked, nodes) === undefined &&
+      !views.some(
+        (after) =>
+          after.violatedFrom &&
+          checkTransitionInvariant(checked, after.node.id, after.violatedFrom, after),
+      )
+    );
   } catch {
     return false;
   }

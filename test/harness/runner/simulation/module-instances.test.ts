@@ -236,3 +236,23 @@ it('instances do not share a protocol that has a different literal in each', () 
   }));
   expect(shareProtocol(second!, first!).protocol).toBe(second!.protocol);
 });
+
+it('a transition invariant sees a symbol although the view shows a module counter', async () => {
+  const program = load(() => {
+    const leader = Symbol('leader');
+    let count = 0;
+    return {
+      // The trial runs have no node n3.
+      actions: assign(({ context }) => ({
+        count: ++count,
+        role: context['nodeId'] === 'n3' && leader,
+      })),
+      view: {
+        node: ({ context }: any) => ({ count: context.count, held: context.role }),
+        transitionInvariant: (_: unknown, { held }: any) => (held === leader ? 'leads' : undefined),
+      },
+    };
+  });
+  const { results } = await runSimulation({ options: { ...options, nodeCount: 4 }, program });
+  expect(results.findings.map(({ name }) => name)).toEqual(['n3 leads']);
+});
