@@ -235,3 +235,18 @@ it('build reports the first error of a module that cannot be loaded twice', asyn
   writeNode(`import fs from 'node:fs'; fs.mkdirSync('cache'); throw new Error('no API key');`);
   expect((await lab.run(['build', 'node.ts', '-o', 'built'])).stderr).toContain('no API key');
 });
+
+it.each([
+  ['ulimit -n 160;', `import fs from 'node:fs'; fs.openSync('log', 'a');`],
+  [
+    'NODE_OPTIONS=--max-old-space-size=1500',
+    `const table = Array(1_250_000).fill(0.5); process.on('exit', () => table);`,
+  ],
+])('simulated nodes share their module before its copies exceed %s', async (limit, code) => {
+  writeNode(code);
+  const flags = '-w echo --bin node.ts --node-count 25 --time-limit 1 --test-count 8 --seed 1';
+  expect(await lab.runShell(`${limit} '${labBin}' test --simulate ${flags}`)).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('share its variables'),
+  });
+});
