@@ -1,9 +1,10 @@
 import { expect, it } from '@jest/globals';
 import { defineProtocol, Json, reply, request, responseTo, RpcError } from 'maelstate';
-import { type AnyStateMachine, enqueueActions, setup } from 'xstate';
+import { type AnyStateMachine, assign, enqueueActions, setup } from 'xstate';
 import { selectOperations } from '../../../../src/harness/model-checker/operations.ts';
 import { builtInWorkloads } from '../../../../src/harness/workloads/built-in.ts';
 import { findWorkload } from '../../../../src/harness/workloads/find-workload.ts';
+import { replyOf } from '../../../../src/node/wire/schemas.ts';
 import type { Workload } from '../../../../src/harness/workloads/workload.ts';
 import { verify } from '../../../../src/testing.ts';
 import { modelCheckMachine } from '../model-check-machine.ts';
@@ -140,4 +141,27 @@ it.each([
 it('generated transactions use the key of a script, and new values', () => {
   const operations = selectOperations(findWorkload('txn-rw-register'), 1, 1, ['txn [["w",7,1]]']);
   expect(operations.map(({ value }) => value)).toEqual([[['w', 7, 1]], [['w', 7, 2]]]);
+});
+
+it('verify accepts a module variable in a field of a final read that the workload ignores', async () => {
+  const set = findWorkload('g-set');
+  const workload = {
+    ...set,
+    replies: { ...set.replies, read: replyOf('read_ok', { value: Json, reads: Json }) },
+  };
+  let reads = 0;
+  const store = assign(({ context, event }: any) => ({
+    store: { ...context.store, [event.body.element]: event.body.element },
+  }));
+  const node = createMachine({
+    add: { actions: [store, reply()] },
+    read: {
+      actions: reply(({ context }: any) => ({
+        value: Object.values(context.store),
+        reads: ++reads,
+      })),
+    },
+  });
+  const result = await verify({ node, workload, nodeCount: 1, operations: ['add 1'] });
+  expect([result.complete, result.problem]).toEqual([true, undefined]);
 });
