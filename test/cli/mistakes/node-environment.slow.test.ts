@@ -210,9 +210,9 @@ it.each([['fs.promises.readFile'], ['promisify(fs.readFile)']])(
     writeNode(
       `import fs from 'node:fs'; import { promisify } from 'node:util';
      let text; ${read}('node.ts').then((data) => (text = data));`,
-      `if (performance.now() > 3000 && !text) throw new Error('not read');`,
+      `if (performance.now() > 100 && !text) throw new Error('not read');`,
     );
-    expect(await run('test --simulate --time-limit 4 --rate 50 --seed 1')).toMatchObject({
+    expect(await run('test --simulate --time-limit 1 --rate 50 --seed 1')).toMatchObject({
       status: 0,
     });
   },

@@ -7,7 +7,7 @@ const hasFileRequests = () =>
   process.getActiveResourcesInfo().some((type) => /^(FSReq|CloseReq)/.test(type));
 
 /**
- * Lets file I/O that a module starts while it loads finish before simulated time advances.
+ * Lets file I/O that a module starts while it loads finish by the end of the next step.
  * Otherwise, the host's speed would decide when the node sees the result.
  */
 export class LoadIoTracker {
