@@ -50,3 +50,15 @@ test('new writes a test script that does not need pnpm', () => {
   execFileSync(process.execPath, args, { cwd, env: { npm_config_user_agent: 'pnpm/1.0.0' } });
   expect(readFileSync(join(cwd, 'package.json'), 'utf8')).toContain('"npx vitest run ');
 });
+
+test("new recognizes a plain node script under Plug'n'Play", () => {
+  const cwd = join(folder, 'pnp');
+  mkdirSync(cwd);
+  const scripts = { test: 'node --import maelstate/typescript --test *.test.*ts' };
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify({ scripts }));
+  writeFileSync(join(cwd, 'pnp.cjs'), "process.versions.pnp = '3';");
+  const args = ['--require', './pnp.cjs', join(root, 'bin/maelstate'), 'new', 'mine'];
+  const stdout = execFileSync(process.execPath, args, { cwd, env: {}, encoding: 'utf8' });
+  expect(stdout).toContain('yarn node');
+  expect(stdout).not.toContain('is unchanged');
+});

@@ -40,6 +40,7 @@ export const testRunners = {
     name: 'node',
     module: 'node:test',
     command: `${isPlugAndPlay ? 'yarn node' : 'node'} --import maelstate/typescript --test`,
+    script: 'node --import maelstate/typescript --test',
     allTests: '*.test.*ts',
     packages: [],
   },
