@@ -15,7 +15,7 @@ export function maskUrl(original: URL | URLSearchParams): URL | URLSearchParams 
 
 /** Like `maskUrl`, but for the URLs in a message, which are often there because they can't be parsed. */
 export const maskUrlsInText = (text: string): string =>
-  text.replaceAll(/(?<=:\/\/)[^\s/]\S*/g, (url) =>
+  text.replaceAll(/(?<=:\/\/)[^\s/](?:(?!:\/\/)\S)*/g, (url) =>
     url.replace(/^(?:[^/:]*:(?!\d+\/).*|[^/]*)@/, `${REDACTED}@`).replace(/\?.+/, `?${REDACTED}`),
   );
 

@@ -25,6 +25,7 @@ test.each<[string, unknown, RegExp]>([
   ['a string', 'Cookie: secret', /: Cookie: \(hidden\)$/],
   ['a URL', 'postgres://app:secret@db/shop', /\/\(hidden\)@db\/shop$/],
   ['a URL with an unescaped password', 'smtp://me@a.test:secret/1@mail', /\/\(hidden\)@mail$/],
+  ['adjacent URLs', 'https://api/v1,postgres://app:secret@db', /v1,postgres:\/\/\(hidden\)@db$/],
   ['a URL with a token', 'https://secret@git/repo', /\/\(hidden\)@git\/repo$/],
   ['a URL with a query', 'wss://feed:80/@me?token=secret', /feed:80\/@me\?\(hidden\)$/],
   ['null', null, /: null$/],
