@@ -1,5 +1,5 @@
 // Nodes that use parts of Node.js that a tool replaces or lacks.
-import { mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from '@jest/globals';
@@ -215,19 +215,6 @@ it.each([['fs.promises.readFile'], ['promisify(fs.readFile)']])(
     expect(await run('test --simulate --time-limit 1 --rate 50 --seed 1')).toMatchObject({
       status: 0,
     });
-  },
-);
-
-it.each([`appendFileSync('log', '.')`, `writeFileSync('log', '.', { flag: 'a' })`])(
-  'an invariant does not repeat %s',
-  async (append) => {
-    writeNode(
-      `import { appendFileSync, writeFileSync } from 'node:fs'; writeFileSync('log', '');
-       export const view = { node: () => ({}), invariant() {} };`,
-      append,
-    );
-    const { stdout } = await run('test --simulate --time-limit 2 --seed 1');
-    expect(stdout).toContain(` ${statSync(join(lab.folder, 'log')).size} total`);
   },
 );
 

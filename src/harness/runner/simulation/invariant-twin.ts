@@ -29,7 +29,6 @@ import {
   checkTransitionInvariant,
   restoreView,
 } from '../../cluster/simulated-node/view-checks.ts';
-import { setDiscardsAppends } from './discard-appends.ts';
 import {
   type RunningSimulation,
   runOnce,
@@ -59,9 +58,7 @@ export function loadTwin({
     warn: ignore,
     crash: ignore,
   });
-  setDiscardsAppends(true);
   const twin = sandbox.withSeparateRandom(() => runInSandbox(sandbox, another));
-  setDiscardsAppends(false);
   if (twin?.view) validateView(twin.view, { shouldWarn: false }); // The original view has warned.
   return twin;
 }
@@ -80,23 +77,19 @@ export async function runWithTwin(
     (check) =>
       Boolean(mode.preservesRandom) && holds(program, check) !== holds(simulation.program, check),
   );
-  setDiscardsAppends(true);
   const twin = startRun({ options: simulation.options, program }, { reviewCheck: checks.record });
-  setDiscardsAppends(false);
   let hasTwinThrown = false;
   const onStep = async (running: RunningSimulation) => {
     await simulation.onStep?.(running);
     const { nextDueMs } = running;
     checks.advanceTo(nextDueMs);
     if (hasTwinThrown) return;
-    setDiscardsAppends(true);
     try {
       while (!twin.getOutcome() && twin.running.nextDueMs <= nextDueMs) await twin.step();
     } catch {
       // `checks` has any error of the view. Other errors count only if the isolated run has them.
       hasTwinThrown = true;
     }
-    setDiscardsAppends(false);
   };
   const loadSeed = simulation.options.seed;
   const outcome = await runOnce(
