@@ -204,20 +204,6 @@ it('verify accepts a module variable that changes only the order of a final read
   expect(await run('verify --node-count 1 --operations 2', 'g-set')).toMatchObject({ status: 0 });
 });
 
-it.each([['fs.promises.readFile'], ['promisify(fs.readFile)']])(
-  'a simulated node gets a file that its module reads with %s',
-  async (read) => {
-    writeNode(
-      `import fs from 'node:fs'; import { promisify } from 'node:util';
-     let text; ${read}('node.ts').then((data) => (text = data));`,
-      `if (performance.now() > 100 && !text) throw new Error('not read');`,
-    );
-    expect(await run('test --simulate --time-limit 1 --rate 50 --seed 1')).toMatchObject({
-      status: 0,
-    });
-  },
-);
-
 it('build reports the first error of a module that cannot be loaded twice', async () => {
   writeNode(`import fs from 'node:fs'; fs.mkdirSync('cache'); throw new Error('no API key');`);
   expect((await lab.run(['build', 'node.ts', '-o', 'built'])).stderr).toContain('no API key');

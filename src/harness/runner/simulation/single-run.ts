@@ -150,10 +150,9 @@ export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun
       );
     guard.countEvent();
     host.afterEvent();
-    return hasNodeMicrotasks() || host.loadIo.isPending ? settlePromises() : undefined;
+    return hasNodeMicrotasks() ? settlePromises() : undefined;
   };
   const settlePromises = async () => {
-    if (host.loadIo.isPending) await host.loadIo.finish();
     while (hasNodeMicrotasks()) {
       await drainNodeMicrotasks();
       host.afterPromises();
