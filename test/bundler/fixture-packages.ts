@@ -41,15 +41,6 @@ export const fixturePackages = {
     'registry.js': `module.exports = [];`,
     'locales/fr.js': `require('../registry').push('avril');`,
   },
-  'by-reloading': {
-    'index.js': `module.exports = () => {
-      const file = require.resolve('by-reloading/config.js');
-      const [first, second] = [require(file), require(file)];
-      delete require.cache[file];
-      return [first, first === second, first === require(file)];
-    };`,
-    'config.js': `exports.isCached = require.cache[__filename].id === __filename;`,
-  },
   'by-computed-dependency': {
     'index.js': `module.exports = (name = 'nested') => require(name);`,
     'node_modules/nested/index.js': `module.exports = 'nested';`,

@@ -80,8 +80,8 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
   }
 
   /**
-   * Ignores any copy in the cache of Node.js, so that the file sees the bundled copy of its package,
-   * and simulated nodes don't share it. Deleting the file's cache entry still reloads it.
+   * Bypasses the cache of Node.js, so that the file sees the bundled copy of its package, and
+   * simulated nodes don't share it.
    */
   function loadFromDisk(file: string, owner: BundledPackage): unknown {
     // Without a parent, some modules assume that they are the main program.
@@ -90,14 +90,11 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
       globalThis.Object.assign(new Module(bundleFile), { filename: bundleFile }),
     );
     loaded.require = createPackageRequire(file, owner);
-    const { cache } = bundleRequire;
-    cache[file] ??= loaded;
-    loaders.set(file, () => (cache[file] ? loaded.exports : loadFromDisk(file, owner)));
+    loaders.set(file, () => loaded.exports);
     try {
       (loaded as typeof loaded & { load(file: string): void }).load(file);
     } catch (error) {
       loaders.delete(file);
-      if (cache[file] === loaded) delete cache[file];
       throw error;
     }
     return loaded.exports;
