@@ -30,6 +30,12 @@ export const fixturePackages = {
       var require_a = __commonJS({ a: () => __dirname }), require_b = __commonJS({ b: () => '/' });
       globalThis.registeredFrom = require_a() + require_b();\n//! A license.`,
   },
+  'with-hoisted-wrapper': {
+    'index.mjs': `import './script.js'; export default () => globalThis.hoisted;`,
+    'script.js': `/*! A license. */\nvar read = __commonJS(() => typeof __dirname);
+      function __commonJS(body) { return body; }
+      globalThis.hoisted = read();`,
+  },
   'with-namespace-of-script': {
     'index.mjs': `import * as script from './script.js'; export default () => typeof Object(script);`,
     'script.js': `globalThis.getDirectory = () => __dirname;`,

@@ -10,7 +10,7 @@ import { type BundledPackage, createPackageRuntime } from './package-runtime.ts'
  * definition of their helper.
  */
 const COMMONJS_WRAPPER =
-  /^((?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*var \S+ = (?:\/\* @__PURE__ \*\/ )?)(__commonJS[\w$]*)\(/;
+  /^((?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*var require_\S* = (?:\/\* @__PURE__ \*\/ )?)(__commonJS[\w$]*)\(/;
 
 /** Rolldown declares a variable for other modules if they import a script lazily or as a namespace. */
 const SHARED_VARIABLE = /__esm|\bvar \S+_exports\S* = /;
