@@ -223,3 +223,15 @@ it.each([
     stdout: expect.stringContaining('share its variables'),
   });
 });
+
+it('nodes that need their own module keep it near the limit of open files', async () => {
+  writeNode(
+    `import fs from 'node:fs'; fs.openSync('log', 'a'); let owner;`,
+    'if ((owner ??= context.nodeId) !== context.nodeId) throw new Error();',
+  );
+  const flags =
+    '-w echo --bin node.ts --node-count 25 --time-limit 1 --rate 100 --test-count 4 --seed 1';
+  expect(await lab.runShell(`ulimit -n 160; '${labBin}' test --simulate ${flags}`)).toMatchObject({
+    status: 0,
+  });
+});
