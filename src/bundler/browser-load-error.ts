@@ -14,7 +14,14 @@ const WORKER_SOURCE = `(() => {
   globalThis.window = globalThis.self = globalThis;
   globalThis.location = new URL('file:///player.html');
   globalThis.addEventListener = () => {};
-  globalThis.localStorage = globalThis.sessionStorage = { getItem: () => null, setItem() {}, removeItem() {} };
+  const items = new Map();
+  globalThis.localStorage = globalThis.sessionStorage = {
+    getItem: (key) => items.get(key) ?? null,
+    setItem: (key, value) => void items.set(key, String(value)),
+    removeItem: (key) => void items.delete(key),
+    clear: () => items.clear(),
+    key: (index) => [...items.keys()][index] ?? null,
+  };
   const load = () => {
     try {
       (0, eval)(script);

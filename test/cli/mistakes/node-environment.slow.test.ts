@@ -162,7 +162,7 @@ it.each([
     ["import { end } from './prefers-os.cjs';", undefined],
     ["const end = typeof window === 'object' && [location.search, history.length];", undefined],
     [
-      "const end = typeof window === 'object' && [window.localStorage.getItem('a'), window.addEventListener('error', () => {})];",
+      "const end = typeof window === 'object' && [localStorage.clear(), localStorage.setItem('a', 1), window.localStorage.getItem('a').length, window.addEventListener('error', () => {})];",
       undefined,
     ],
     ["import { end } from './tries-os.cjs';", undefined],
