@@ -38,7 +38,7 @@ import {
 } from './single-run.ts';
 
 const DISAGREEMENT_WARNING =
-  "An invariant gives another result if the nodes share their module. The verdict is that of separate modules, in which view.node sees only its own node's variables. Return plain data about one node from view.node, and combine the nodes' data in the invariant.";
+  "An invariant gives another result if the nodes share their module. The verdict comes from the run with separate modules, in which view.node sees only its own node's variables. Return plain data about one node from view.node, and combine the nodes' data in the invariant.";
 
 const ignore = () => {};
 
