@@ -47,6 +47,17 @@ export const fixturePackages = {
     'registry.js': `module.exports = [];`,
     'locales/fr.js': `require('../registry').push('avril');`,
   },
+  'by-own-name': {
+    'index.js': `module.exports = () => {
+      const file = require.resolve('by-own-name/config.js');
+      const [first, second] = [require(file), require(file)];
+      require.cache[file].exports = 'stub';
+      const stub = require(file);
+      delete require.cache[file];
+      return [first, first === second, stub, first === require(file)];
+    };`,
+    'config.js': `exports.isCached = require.cache[__filename].id === __filename;`,
+  },
   'by-computed-dependency': {
     'index.js': `module.exports = (name = 'nested') => require(name);`,
     'node_modules/nested/index.js': `module.exports = 'nested';`,

@@ -27,6 +27,8 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
   const { dirname, resolve: resolvePath } = process.getBuiltinModule('node:path');
   const bundleRequire = createRequire(resolvePath(bundleFile));
   const loaders = new globalThis.Map<string, Loader>();
+  /** Files that their package has resolved by its own name. Node.js loads and caches them. */
+  const selfReferences = new globalThis.Set<string>();
   const replacedByDirectory: Record<string, boolean> = {};
 
   function isAccessible(file: string): boolean {
@@ -59,7 +61,9 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
     const nodeRequire = createRequire(file);
     const resolve = (...args: Parameters<NodeJS.RequireResolve>) => {
       try {
-        return nodeRequire.resolve(...args);
+        const path = nodeRequire.resolve(...args);
+        if (args[0].startsWith(`${owner.name}/`)) selfReferences.add(path);
+        return path;
       } catch (error) {
         try {
           return bundleRequire.resolve(...args); // A plugin can be next to the user's module.
@@ -73,7 +77,9 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
       const loader = loaders.get(path);
       if (loader) return loader();
       const isOwnScript = path.startsWith(owner.directory) && !path.endsWith('.node');
-      return isOwnScript ? loadFromDisk(path, owner) : nodeRequire(path);
+      return isOwnScript && !selfReferences.has(path)
+        ? loadFromDisk(path, owner)
+        : nodeRequire(path);
     };
     resolve.paths = nodeRequire.resolve.paths;
     return globalThis.Object.assign(load, nodeRequire, { resolve });
