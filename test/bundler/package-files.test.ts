@@ -67,8 +67,8 @@ test('functions keep their source code, which is part of the version of a machin
   installPackage(project, 'inlinable', {
     'index.js': `module.exports = (name) => { const file = name.trim(); return require(file); };`,
   });
-  // Without the plugin, these packages can't be bundled or can't find their addon.
-  const excluded = new Set(['by-addon', 'by-bindings', 'with-missing-driver']);
+  // Without the plugin, these packages can't be bundled.
+  const excluded = new Set(['by-addon', 'with-missing-driver']);
   const source = `const __dirname = [], process = [], Map = [];
     ${printEach([...names.filter((name) => !excluded.has(name)), 'inlinable'], '`${use} ${() => [use, __dirname, process, Map]}`')}`;
   const expected = run(build(source, 'unedited').file);

@@ -18,6 +18,9 @@ const SHARED_VARIABLE = /__esm|\bvar \S+_exports\S* = /;
 /** A `require` of a fixed name that survives bundling names a built-in or missing module, or an addon. */
 const FIXED_REQUIRE = /\brequire\("[^"]*"\)/g;
 
+/** Many addons are found by `bindings`, which reads its caller's file name from the stack. */
+const isBindings = (file: string) => findInstalledPackage(file)?.name === 'bindings';
+
 /**
  * Creates a plugin that lets bundled packages find their addons, workers, and data files.
  *
@@ -54,10 +57,12 @@ export function createPackageFilesPlugin(packagesWithFiles: Set<string>): Plugin
         if (!owner || !code || start < 0) continue;
         const { inputFormat, importedIds = [] } = this.getModuleInfo(file) ?? {};
         const importsAddon = addonImporters.has(file);
+        const bindings = modules[importedIds.find(isBindings) ?? '']?.code;
+        const bindingsLoader = bindings?.match(/\bvar (require_\S*) = /)?.[1];
         const edit =
           inputFormat === 'es'
             ? editEsModule(file, code)
-            : await editCommonJsModule(file, code, importedIds, importsAddon);
+            : await editCommonJsModule(file, code, bindingsLoader, importsAddon);
         if (edit.usesLocation) {
           packages[file] = { ...owner, version: readVersion(owner), importsAddon };
           packagesWithFiles.add(owner.name);
@@ -75,8 +80,8 @@ export function createPackageFilesPlugin(packagesWithFiles: Set<string>): Plugin
       for (const output of Object.values(outputs)) {
         if (output.type !== 'chunk' || packagesWithFiles.size === 0) continue;
         output.code = output.code.replaceAll(
-          /__packageScope, ?\(\)/g,
-          '(require, __filename, __dirname)',
+          /__packageScope, ?\(?([\w$]*)\)?/g,
+          '(require, __filename, __dirname, $1)',
         );
       }
     },
@@ -94,28 +99,29 @@ function editEsModule(file: string, code: string): ModuleEdit {
   return { code: check + code, usesLocation: true };
 }
 
-/** Registers even a module that doesn't use its location, because a computed `require` can name it. */
+/**
+ * Registers even a module that doesn't use its location, because a computed `require` can name it.
+ *
+ * @param bindingsLoader the variable through which the module loads `bindings`, if it does
+ */
 async function editCommonJsModule(
   file: string,
   code: string,
-  imports: readonly string[],
+  bindingsLoader: string | undefined,
   importsAddon: boolean,
 ): Promise<ModuleEdit> {
-  // Many addons are found by `bindings`, which reads its caller's file name from the stack.
-  const needsOwnScript = [file, ...imports].some(
-    (id) => findInstalledPackage(id)?.name === 'bindings',
-  );
-  const usesLocation = needsOwnScript || importsAddon || (await readsModuleScope(code));
-  const parameters = usesLocation ? '__packageScope, ()' : '()';
+  const findsAddon = importsAddon || bindingsLoader !== undefined || isBindings(file);
+  const usesLocation = findsAddon || (await readsModuleScope(code));
+  const parameters = usesLocation ? `__packageScope, (${bindingsLoader ?? ''})` : '()';
   const define = (wrapper: string) =>
-    `__packageRuntime().define(${JSON.stringify(file)}, ${needsOwnScript}, ${wrapper}, ${parameters} => `;
+    `__packageRuntime().define(${JSON.stringify(file)}, ${bindingsLoader}, ${wrapper}, ${parameters} => `;
   if (COMMONJS_WRAPPER.test(code))
     return {
       code: code.replace(COMMONJS_WRAPPER, (_, start, wrapper) => start + define(wrapper)),
       usesLocation,
     };
   // Rolldown inlines a script that has no exports. A function would hide any variable that it adds.
-  if (!usesLocation || needsOwnScript || SHARED_VARIABLE.test(code)) return { code, usesLocation };
+  if (!usesLocation || SHARED_VARIABLE.test(code)) return { code, usesLocation };
   return { code: `${define('(body) => body')}() => {${code}})();`, usesLocation };
 }
 

@@ -25,6 +25,7 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
   const { existsSync, readFileSync } = process.getBuiltinModule('node:fs');
   const { createRequire, Module } = process.getBuiltinModule('node:module');
   const { dirname, resolve: resolvePath } = process.getBuiltinModule('node:path');
+  const { compileFunction } = process.getBuiltinModule('node:vm');
   const bundleRequire = createRequire(resolvePath(bundleFile));
   const loaders = new globalThis.Map<string, Loader>();
   /** Files that their package has resolved by its own name. Node.js loads and caches them. */
@@ -106,6 +107,12 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
     return loaded.exports;
   }
 
+  /** Wraps a function so that it finds `file` as its caller in the stack. */
+  function callFrom(file: string, target: unknown): unknown {
+    const source = 'return new Proxy(target, { apply: (...args) => Reflect.apply(...args) })';
+    return compileFunction(source, ['target'], { filename: file })(target);
+  }
+
   /** An addon is often in a separate package, which is upgraded together with its owner. */
   function refuseAddon(id: string): never {
     throw new globalThis.Error(`${id} belongs to another version`);
@@ -123,13 +130,14 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
      * Registers a bundled CommonJS file. Without its installed package, the file gets the location
      * of the bundle.
      *
-     * @param needsOwnScript whether the file must appear under its own name in the call stack
+     * @param loadBindings the loader of `bindings`, if the file imports it. That package finds an
+     *   addon from the first file in the call stack other than its own.
      * @param createLoader Rolldown's wrapper for CommonJS modules
-     * @param bind takes `require`, `__filename`, and `__dirname`
+     * @param bind takes `require`, `__filename`, `__dirname`, and a replacement for `loadBindings`
      */
     define(
       file: string,
-      needsOwnScript: boolean,
+      loadBindings: Loader | undefined,
       createLoader: (body: ModuleBody) => Loader,
       bind: (...scope: unknown[]) => ModuleBody,
     ): Loader {
@@ -144,12 +152,21 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
                     isMismatch ? refuseAddon : bundleRequire,
                     bundleFile,
                     dirname(bundleFile),
+                    loadBindings,
                   )(...args);
                 } catch (error) {
                   throw explainMissingFiles(owner, error);
                 }
-              } else if (needsOwnScript) args[1].exports = loadFromDisk(file, owner);
-              else bind(createPackageRequire(file, owner), file, dirname(file))(...args);
+              } else if (owner.name === 'bindings') args[1].exports = loadFromDisk(file, owner);
+              else {
+                const loadOwnBindings = () => callFrom(file, loadBindings?.());
+                bind(
+                  createPackageRequire(file, owner),
+                  file,
+                  dirname(file),
+                  loadOwnBindings,
+                )(...args);
+              }
             }
           : bind(),
       );
