@@ -32,7 +32,7 @@ function testErrors(getStorage: () => object): void {
     'a list of active actors retries a migration that threw',
     async () => {
       const { stdout } = await run('late-migration.ts', getStorage());
-      expect(JSON.parse(stdout)).toEqual({ before: [], after: ['a', 'b', 'c'] });
+      expect(JSON.parse(stdout)).toEqual({ before: 0, after: 1001 });
     },
     TIMEOUT_MS,
   );
