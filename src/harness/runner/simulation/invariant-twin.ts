@@ -43,10 +43,8 @@ const DISAGREEMENT_WARNING =
 const ignore = () => {};
 
 /** Loads an instance for a twin, or returns `undefined` if the user wrote no invariants. */
-export function loadTwin({
-  program: { view, another },
-  options,
-}: Simulation): NodeProgram | undefined {
+export function loadTwin({ program, options }: Simulation): NodeProgram | undefined {
+  const { view, another } = program;
   if (!another || !view || !hasInvariants(view) || isPureView(validateView(view))) return undefined;
   const time = new SimulatedClock();
   const timers = new PausableClock(time, ignore);
@@ -75,7 +73,7 @@ export async function runWithTwin(
   const checks = new TwinChecks(
     // If the trials showed that sharing changes the run, only equal views make the twin relevant.
     (check) =>
-      Boolean(mode.preservesRandom) && holds(program, check) !== holds(simulation.program, check),
+      Boolean(mode.preservesRandom) && judge(program, check) !== judge(simulation.program, check),
   );
   const twin = startRun({ options: simulation.options, program }, { reviewCheck: checks.record });
   let hasTwinThrown = false;
@@ -101,23 +99,20 @@ export async function runWithTwin(
   return outcome;
 }
 
-/** Returns whether the invariants of one instance accept the views of a check. */
-function holds({ view }: NodeProgram, { views }: InvariantCheck): boolean {
+/** Returns what the invariants of one instance say about the views of a check. */
+function judge({ view }: NodeProgram, { views }: InvariantCheck): string {
   try {
     const nodes = views.map((captured) =>
       addFields(restoreView(captured), { id: captured.node.id }),
     );
     const checked = validateView(view!);
-    return (
-      checkInvariant(checked, nodes) === undefined &&
-      !views.some(
-        (after) =>
-          after.violatedFrom &&
-          checkTransitionInvariant(checked, after.node.id, after.violatedFrom, after),
-      )
+    const transitions = views.map(
+      (after) =>
+        after.previous && checkTransitionInvariant(checked, after.node.id, after.previous, after),
     );
-  } catch {
-    return false;
+    return [checkInvariant(checked, nodes), ...transitions].join();
+  } catch (error) {
+    return String(error);
   }
 }
 
@@ -170,7 +165,8 @@ class TwinChecks {
     let result = own;
     if (this.#overdue) result = this.#overdue;
     else if (this.#failed && hasSameViews(this.#failed)) result = this.#failed;
-    else if (hasFailed(own)) result = this.#passed.find(applies) ?? own;
+    else if (hasFailed(own))
+      result = [this.#failed ?? [], this.#passed].flat().find(applies) ?? own;
     this.#reportedViolation ??= result.violation;
     return result;
   };

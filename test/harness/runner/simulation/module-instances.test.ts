@@ -237,22 +237,38 @@ it('instances do not share a protocol that has a different literal in each', () 
   expect(shareProtocol(second!, first!).protocol).toBe(second!.protocol);
 });
 
-it('a transition invariant sees a symbol although the view shows a module counter', async () => {
-  const program = load(() => {
-    const leader = Symbol('leader');
-    let count = 0;
-    return {
-      // The trial runs have no node n3.
-      actions: assign(({ context }) => ({
-        count: ++count,
-        role: context['nodeId'] === 'n3' && leader,
-      })),
-      view: {
-        node: ({ context }: any) => ({ count: context.count, held: context.role }),
-        transitionInvariant: (_: unknown, { held }: any) => (held === leader ? 'leads' : undefined),
+describe.each(['invariant', 'transitionInvariant'])(
+  'with a module counter in the view, the %s',
+  (kind) => {
+    const tests = ['a class', 'a symbol'].flatMap((record) =>
+      [undefined, 'leads'].flatMap((ifLeader) =>
+        [undefined, 'has an unknown role'].map(
+          (otherwise) => [record, ifLeader, otherwise] as const,
+        ),
+      ),
+    );
+    it.each(tests)(
+      'recognizes %s, and returns %s instead of %s',
+      async (record, ifLeader, otherwise) => {
+        const program = load(() => {
+          const { lead, count } = leaderRecords[record]!();
+          let term = 0;
+          const check = ({ held }: any) => held && (count([held]) ? ifLeader : otherwise);
+          return {
+            // The trial runs have no node n3.
+            actions: assign(({ context }) => ({
+              term: ++term,
+              role: context['nodeId'] === 'n3' ? lead() : undefined,
+            })),
+            view: {
+              node: ({ context }: any) => ({ term: context.term, held: context.role }),
+              [kind]: (nodes: any, after: unknown) => check(after ?? nodes[3] ?? {}),
+            },
+          };
+        });
+        const { results } = await runSimulation({ options: { ...options, nodeCount: 4 }, program });
+        expect(results.findings[0]?.name?.replace('n3 ', '')).toBe(ifLeader);
       },
-    };
-  });
-  const { results } = await runSimulation({ options: { ...options, nodeCount: 4 }, program });
-  expect(results.findings.map(({ name }) => name)).toEqual(['n3 leads']);
-});
+    );
+  },
+);
