@@ -204,6 +204,21 @@ it('verify accepts a module variable that changes only the order of a final read
   expect(await run('verify --node-count 1 --operations 2', 'g-set')).toMatchObject({ status: 0 });
 });
 
+it.each([
+  `readFile('package.json', 'utf8').then(JSON.parse)`,
+  `promisify(fs.readFile)('node.ts')`,
+  `fs.promises.readFile('absent').catch(({ code }) => code === 'ENOENT')`,
+])('a simulated node gets the result of %s from its module', async (read) => {
+  writeNode(
+    `import fs from 'node:fs'; import { readFile } from 'node:fs/promises'; import { promisify } from 'node:util';
+     let result; ${read}.then((value) => (result = value));`,
+    `if (performance.now() > 100 && !result) throw new Error('not read');`,
+  );
+  expect(await run('test --simulate --time-limit 1 --rate 50 --seed 1')).toMatchObject({
+    status: 0,
+  });
+});
+
 it('build reports the first error of a module that cannot be loaded twice', async () => {
   writeNode(`import fs from 'node:fs'; fs.mkdirSync('cache'); throw new Error('no API key');`);
   expect((await lab.run(['build', 'node.ts', '-o', 'built'])).stderr).toContain('no API key');

@@ -29,6 +29,7 @@ import {
   checkTransitionInvariant,
   restoreView,
 } from '../../cluster/simulated-node/view-checks.ts';
+import { withImmediateReads } from './immediate-reads.ts';
 import {
   type RunningSimulation,
   runOnce,
@@ -44,7 +45,7 @@ const ignore = () => {};
 
 /** Loads an instance for a twin, or returns `undefined` if the user wrote no invariants. */
 export function loadTwin({ program, options }: Simulation): NodeProgram | undefined {
-  const { view, another } = program;
+  const { view, another } = withImmediateReads(program);
   if (!another || !view || !hasInvariants(view) || isPureView(validateView(view))) return undefined;
   const time = new SimulatedClock();
   const timers = new PausableClock(time, ignore);

@@ -23,6 +23,7 @@ import {
   type TestOptions,
 } from '../test-options.ts';
 import { type TestOutcome, type TestProgress, TestRun } from '../test-run.ts';
+import { withImmediateReads } from './immediate-reads.ts';
 import { RunawayGuard } from './runaway-guard.ts';
 
 /** The inputs and hooks for one test in simulated time. */
@@ -104,7 +105,7 @@ export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun
     ),
   );
   const host = new MachineHost({
-    program,
+    program: withImmediateReads(program),
     setupType: getSetupType(resolveTestWorkload(options)),
     lacksWorker: (node) => !nodesWithWorkers.has(node),
     ...hostMode,
