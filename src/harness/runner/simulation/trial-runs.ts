@@ -1,5 +1,7 @@
 import type { Results } from '../../checkers/checker.ts';
 import { createUnknownFinding } from '../../checkers/finding.ts';
+import type { HostMode } from '../../cluster/hosts/machine-host.ts';
+import { getTestNodeIds, resolveFaultSchedule, type TestOptions } from '../test-options.ts';
 import { loadTwin, runWithTwin } from './invariant-twin.ts';
 import { runOnce, type Simulation, type SimulationOutcome } from './single-run.ts';
 
@@ -15,7 +17,7 @@ interface TrialResult {
   needsIsolation: boolean;
   /** Whether the same seed produces the same history. */
   isDeterministic: boolean;
-  /** Whether the program has invariants, and a twin doesn't disturb it, as it would through a file. */
+  /** `false` if a twin disturbs the nodes, as it can through a file. Absent if there is no twin. */
   allowsTwin?: boolean;
 }
 
@@ -33,42 +35,66 @@ export async function runTrials(simulation: Simulation): Promise<TrialResult> {
 }
 
 async function compareTrials(simulation: Simulation): Promise<TrialResult> {
-  const isolation = { areModulesIsolated: true };
-  const runIsolated = () => runTrial(simulation, (trial) => runOnce(trial, isolation));
   const shared = await runTrial(simulation, (trial) => runOnce(trial, {}));
-  const isolated = await runIsolated();
+  const { history, seconds } = await runTrial(simulation, runIsolated);
   if (!simulation.program.another)
-    return { needsIsolation: false, isDeterministic: isolated === shared };
+    return { needsIsolation: false, isDeterministic: history === shared.history };
 
-  const needsIsolation = isolated !== shared;
-  const isDeterministic = !needsIsolation || (await runIsolated()) === isolated;
+  const needsIsolation = history !== shared.history;
+  const isDeterministic =
+    !needsIsolation || (await runTrial(simulation, runIsolated)).history === history;
   const twin = isDeterministic && loadTwin(simulation);
   if (!twin) return { needsIsolation, isDeterministic };
 
   // Ignore the twin's checks, so that only its side effects can change the history.
   const besideTwin = await runTrial(simulation, (trial) =>
-    runWithTwin(trial, { ...isolation, reviewCheck: (own) => own }, twin),
+    runWithTwin(trial, { areModulesIsolated: true, reviewCheck: (own) => own }, twin),
   );
-  return { needsIsolation, isDeterministic, allowsTwin: besideTwin === isolated };
+  const allowsTwin =
+    besideTwin.history === history && !(await twinChangesRecovery(simulation, seconds));
+  return { needsIsolation, isDeterministic, allowsTwin };
 }
 
-/** Returns the start of the history of a run without faults. */
+const runIsolated = (trial: Simulation) => runOnce(trial, { areModulesIsolated: true });
+
+/** Restarts the nodes halfway through a trial, because they may read their files only then. */
+async function twinChangesRecovery(simulation: Simulation, trialSeconds: number): Promise<boolean> {
+  const { options } = simulation;
+  const hasKills = resolveFaultSchedule(options).some(({ kind }) => kind === 'kill');
+  const twin = hasKills && loadTwin(simulation);
+  if (!twin) return false;
+  const nodes = getTestNodeIds(options).slice(0, TRIAL_NODES);
+  const from = Math.min(trialSeconds, options.timeLimit) / 2;
+  const schedule = [{ kind: 'kill' as const, nodes, from, to: from + 0.001 }];
+  // Ignore the invariants, which can assume that the test never stops every node.
+  const mode: HostMode = { areModulesIsolated: true, reviewCheck: ({ views }) => ({ views }) };
+  const alone = await runTrial(simulation, (trial) => runOnce(trial, mode), schedule);
+  const besideTwin = await runTrial(
+    simulation,
+    (trial) => runWithTwin(trial, mode, twin),
+    schedule,
+  );
+  return besideTwin.history !== alone.history;
+}
+
+/** Returns the start of the history of a run, and how long it took in simulated time. */
 async function runTrial(
   { program, options }: Simulation,
-  run: (trial: Simulation) => Promise<unknown>,
-): Promise<string> {
+  run: (trial: Simulation) => Promise<SimulationOutcome>,
+  schedule: TestOptions['schedule'] = [],
+): Promise<{ history: string; seconds: number }> {
   const { operations: _, nodeCount, ...rest } = options;
   const events: string[] = [];
   const trial: Simulation = {
     program,
-    options: { ...rest, nodeCount: Math.min(nodeCount, TRIAL_NODES), schedule: [] },
+    options: { ...rest, nodeCount: Math.min(nodeCount, TRIAL_NODES), schedule },
     journals: [{ add: (event) => events.push(JSON.stringify(event)) }],
     onStep(running) {
       if (events.length >= TRIAL_EVENTS) running.interrupt();
     },
   };
-  await run(trial);
-  return events.slice(0, TRIAL_EVENTS).join();
+  const { simulatedSeconds } = await run(trial);
+  return { history: events.slice(0, TRIAL_EVENTS).join(), seconds: simulatedSeconds };
 }
 
 const NONDETERMINISM_MESSAGE =

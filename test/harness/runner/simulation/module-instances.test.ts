@@ -272,3 +272,67 @@ describe.each(['invariant', 'transitionInvariant'])(
     );
   },
 );
+
+it('a node with an invariant recovers its own log after a kill', async () => {
+  const files: Record<string, number[]> = {};
+  const program = load(() => {
+    class Log extends Set {}
+    return {
+      context({ input: { nodeId } }: any) {
+        if (Date.now() === (files['startedAt'] ??= [Date.now()])[0]) files[nodeId] = [];
+        const log = new Log(files[nodeId]);
+        if (log.size < files[nodeId]!.length) throw new Error('repeated entry');
+        return { nodeId, log };
+      },
+      actions: ({ context }: any) => files[context.nodeId]!.push(Date.now()),
+      view: {
+        node: ({ context }: any) => ({ log: context.nodeId === 'n3' && context.log }),
+        invariant: (nodes: any[]) =>
+          nodes.every(({ log }) => !log || log instanceof Log) ? undefined : 'no log',
+      },
+    };
+  });
+  const logs: string[] = [];
+  const { results } = await runSimulation({
+    options: {
+      ...options,
+      nodeCount: 4,
+      timeLimit: 4,
+      schedule: [{ kind: 'kill', nodes: ['n1'], from: 1, to: 1.1 }],
+    },
+    program,
+    onLog: (_, text) => logs.push(text),
+  });
+  expect([results['valid?'], logs]).toEqual([
+    true,
+    [expect.stringContaining('share its variables')],
+  ]);
+});
+
+it('an invariant need not handle the restarts of a trial', async () => {
+  const invariant = (nodes: any[]) => {
+    if (nodes.length === 1) throw new Error('only one node is ever killed');
+  };
+  const { results } = await runSimulation({
+    options: { ...options, schedule: [{ kind: 'kill', nodes: ['n1'], from: 0.2, to: 0.3 }] },
+    program: load(() => ({ view: { node: () => ({}), invariant } })),
+  });
+  expect(results['valid?']).toBe(true);
+});
+
+it.each([[[]], [[{ kind: 'kill' as const, nodes: ['n1'], from: 0.8, to: 0.9 }]]])(
+  'an invariant counts each write to a global variable once with the faults %j',
+  async (schedule) => {
+    const writes: Record<string, number> = {};
+    const program = load(() => ({
+      context: ({ input: { nodeId } }: any) => ({ nodeId, writes: (writes[nodeId] = 0) }),
+      actions: assign(({ context }) => ({ writes: ++writes[context['nodeId']]! })),
+      view: {
+        node: ({ context }: any) => ({ writes: context.writes }),
+        invariant: (nodes: any[]) => (nodes.some((node) => node.writes > 1) ? 'twice' : undefined),
+      },
+    }));
+    const { results } = await runSimulation({ options: { ...options, schedule }, program });
+    expect(results['valid?']).toBe(true);
+  },
+);
