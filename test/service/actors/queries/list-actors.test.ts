@@ -134,12 +134,13 @@ test('listActors reports an actor as stuck only if a promise has run for 10 minu
   expect(await stuck()).toMatchObject({ actors: [{ id: '3', running: [{ times: 5 }] }] });
 });
 
-test('listActors also reports the first waiting actor of the next page, which may resume', async () => {
+test('listActors reports enough waiting actors to fill the page and start the next one, if 1,000 keep failing', async () => {
   const waits = `${WAITS_FOR_FIX}not loaded`;
   const actor: PersistedActor = { version: 1, status: 'active', value: 'on', text: '{}', waits };
-  const actors = Object.entries({ a: actor, b: actor, c: actor });
-  const reported = new Set();
-  const query = { status: 'active', ignoresErrorWaits: true, limit: 1 };
-  await listActors(machine, actors, query, 0, (id) => reported.add(id));
-  expect(reported).toEqual(new Set(['a', 'b']));
+  const ids = Array.from({ length: 2000 }, (_, index) => `${1000 + index}`);
+  const actors = ids.map((id): [string, PersistedActor] => [id, actor]);
+  const reported: string[] = [];
+  const query = { status: 'active', ignoresErrorWaits: true, limit: 5 };
+  await listActors(machine, actors, query, 0, (id) => reported.push(id));
+  expect(reported).toEqual(ids.slice(0, 1000 + 5 + 1));
 });
