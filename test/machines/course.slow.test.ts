@@ -54,6 +54,16 @@ const mutationsByChapter: Record<string, Mutation[]> = {
 /** The nodes in machines/how-to, each with the options of a test that it passes. */
 const howToNodes: [file: string, options: string, mutation: Mutation][] = [
   ['relay', '-w echo', ['value: clientRequest.body.echo', 'value: 1']],
+  [
+    'acked-broadcast',
+    '-w broadcast --nemesis partition --seed 2',
+    ["onError: 'backingOff'", "onError: 'acknowledged'"],
+  ],
+  [
+    'awaited-requests',
+    '-w g-counter --latency 5 --seed 1',
+    ['await call(self, update', 'void call(self, update'],
+  ],
   ['later', '-w echo', ['context.waiting[0]?.body.echo', 'context.waiting[1]?.body.echo']],
   ['promise', '-w echo', ['=> input)', '=> null)']],
   ['shared-counter', '-w g-counter --node-count 3 --seed 6', ['requestCount + 1', 'requestCount']],

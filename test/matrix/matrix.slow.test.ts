@@ -121,7 +121,7 @@ const rejections: [group: RegExp, reason: RegExp][] = [
   [/Callbacks/, /callback|observable|timer|setTimeout/],
   [/Private/, /context\.value is/],
   [/Module variables/, /hidden state/],
-  [/services/, /seq-kv/],
+  [/services/, /(seq|lin)-kv/],
   [/kafka/, /workload "kafka"/],
 ];
 

@@ -31,7 +31,9 @@ const onRaft = {
 
 /** Overrides by example. By default, an example and its workload have the same name. */
 const exampleSettings: Record<string, Partial<Row>> = {
+  'acked-broadcast': { workload: 'broadcast', group: '`rpc`, disks, options, `fast`' },
   actors: { ...onRaft, workload: join(root, 'test/matrix/workloads/actor-store.ts') },
+  'awaited-requests': { workload: 'g-counter', group: "Maelstrom's services" },
   'delta-gossip': { workload: 'broadcast' },
   disk: { workload: 'g-set', nodeCount: 1 },
   flags: { workload: join(root, 'test/matrix/workloads/flags.ts') },
