@@ -26,6 +26,12 @@ export type EventRecord = StatelyEventEvent & RecordOrigin;
  */
 export const SENDS_EVENT_TYPE = 'maelstate.sends';
 
+/**
+ * The placeholder type in an event record for a message that the host received and didn't pass to
+ * the root actor, such as the reply to an `rpc`.
+ */
+export const RECEIVES_EVENT_TYPE = 'maelstate.receives';
+
 /** Reports an actor's snapshot after it processed an event. */
 export type SnapshotRecord = StatelySnapshotEvent &
   RecordOrigin & {

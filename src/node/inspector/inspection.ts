@@ -11,6 +11,11 @@ export interface Inspection {
   emitting?(actor: AnyActorRef): void;
   /** Called for every message that the node sends. */
   sent(message: Message): void;
+  /**
+   * Called after the host has handled a message that the root actor doesn't get, such as a reply or
+   * a rejected message.
+   */
+  received?(message: Message): void;
   /** Called when the node stops. `failure` is the error message if the node failed. */
   stop(failure?: string): void;
 }

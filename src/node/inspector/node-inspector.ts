@@ -23,6 +23,7 @@ import {
   type NodeRecord,
   getRootSessionId,
   type TruncatedNodeView,
+  RECEIVES_EVENT_TYPE,
   SENDS_EVENT_TYPE,
 } from './inspection-event.ts';
 import { createPreview } from './preview.ts';
@@ -70,6 +71,8 @@ export class NodeInspector {
   #emitter: AnyActorRef | undefined;
   /** The messages that each actor has sent since its last snapshot record. */
   readonly #sentMessages = new Map<AnyActorRef, Message[]>();
+  readonly #lastEvents = new WeakMap<AnyActorRef, AnyEventObject>();
+  readonly #failedChildren = new WeakSet<AnyActorRef>();
   #transitions = new Map<object, TakenTransition[]>();
   #lastPreview: { of: AnyEventObject | undefined; is: Json } = { of: undefined, is: null };
 
@@ -85,13 +88,19 @@ export class NodeInspector {
         this.#root ??= actor;
         this.#sessionIds.set(actor, `${this.#options.node}/x:${this.#sessionCount++}`);
         return this.#addActor(actor);
-      case '@xstate.event':
-        return this.#addEvent(actor, event.event, event.sourceRef as AnyActorRef | undefined);
+      case '@xstate.event': {
+        const source = event.sourceRef as AnyActorRef | undefined;
+        if (source && event.event.type === `xstate.error.actor.${source.id}`)
+          this.#addFailure(source);
+        this.#lastEvents.set(actor, event.event);
+        return this.#addEvent(actor, event.event, source);
+      }
       case '@xstate.microstep':
         return this.#recordTransitions(actor, getMicrostepTransitions(event));
       case '@xstate.snapshot':
         this.#emitter = undefined;
         this.#isStarted ||= actor === this.#root;
+        if (this.#failedChildren.has(actor)) return;
         return this.#addSnapshot(actor, event.event, event.snapshot);
     }
   };
@@ -114,6 +123,12 @@ export class NodeInspector {
     if (!isSnapshotDue) this.#addSnapshot(sender, { type: SENDS_EVENT_TYPE }, sender.getSnapshot());
   }
 
+  /** Call this with every message that arrives without becoming an event of the root actor. */
+  received({ src, dest, body }: Message): void {
+    const event = { type: RECEIVES_EVENT_TYPE, src, dest, body };
+    this.#addEvent(this.#root as AnyActorRef, event, undefined);
+  }
+
   #addActor(actor: AnyActorRef): void {
     const sessionId = this.#getSessionId(actor);
     const parent = getParentActor(actor);
@@ -133,6 +148,13 @@ export class NodeInspector {
       this.#previewEvent(event),
       sender === undefined ? {} : { source: sender },
     );
+  }
+
+  /** XState reports no snapshot for a child whose action throws, as a failed `rpc` does. */
+  #addFailure(child: AnyActorRef): void {
+    this.#emitter = undefined;
+    this.#failedChildren.add(child);
+    this.#addSnapshot(child, this.#lastEvents.get(child)!, child.getSnapshot());
   }
 
   #recordTransitions(actor: AnyActorRef, transitions: readonly AnyTransitionDefinition[]): void {

@@ -25,6 +25,7 @@ export function inspectProcess({ countKnown, view }: NodeProgram, url: string) {
       observe: inspector.observe,
       emitting: (actor) => inspector.emitting(actor),
       sent: (message) => inspector.sent(message),
+      received: (message) => inspector.received(message),
       stop: (failure) => {
         if (failure) sender.send({ type: 'node.gone', node, at: now(), failure });
         sender.stop();

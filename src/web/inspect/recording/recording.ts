@@ -4,6 +4,7 @@ import {
   type EventRecord,
   type NodeRecord,
   getRootSessionId,
+  RECEIVES_EVENT_TYPE,
   type SnapshotRecord,
 } from '../../../node/inspector/inspection-event.ts';
 import { LatestStateCache } from '../../../node/inspector/latest-state-cache.ts';
@@ -240,6 +241,12 @@ export class Recording {
     const { sent, received } = this.#getMessagePositions(message);
     if (received === undefined) return sent;
     const record = this.at(received) as EventRecord | undefined;
+    if (record?.event.type === RECEIVES_EVENT_TYPE) {
+      // The host records such a message after it has handled it.
+      const { actors } = this.#getOrAddNode(record.node);
+      const latest = actors.map(({ snapshots }) => findLastAtMost(snapshots, received) ?? 0);
+      return latest.reduce((a, b) => Math.max(a, b), this.first);
+    }
     const actor = record && this.actor(record.sessionId);
     return actor && findFirstAbove(actor.snapshots, received);
   }
