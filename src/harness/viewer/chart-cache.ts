@@ -14,7 +14,7 @@ const MAX_DEFINITION_CHARACTERS = 256 * 1024;
  */
 export class ChartCache {
   readonly #onChart: (chart: DrawnChart) => void;
-  readonly #ids = new Map<string, number | null>();
+  readonly #ids = new Map<string, number>();
   readonly #charts: DrawnChart[] = [];
 
   /** @param onChart Called with each chart when its layout is complete. */
@@ -48,9 +48,10 @@ export class ChartCache {
     const cachedId = this.#ids.get(definition);
     if (cachedId !== undefined) return cachedId;
     if (this.#ids.size >= MAX_CHARTS || definition.length > MAX_DEFINITION_CHARACTERS) return null;
-    const id = isStatechart(definition) ? this.#ids.size : null;
+    if (!isStatechart(definition)) return null;
+    const id = this.#ids.size;
     this.#ids.set(definition, id);
-    if (id !== null) void this.#draw(id, definition);
+    void this.#draw(id, definition);
     return id;
   }
 
@@ -73,7 +74,8 @@ async function layOutDefinition(definition: string): Promise<PageChart | null> {
 
 function isStatechart(definition: string): boolean {
   try {
-    return JSON.parse(definition)?.states !== undefined;
+    const { states, on } = JSON.parse(definition);
+    return states !== undefined || on !== undefined;
   } catch {
     return false;
   }
