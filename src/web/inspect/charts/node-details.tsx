@@ -20,7 +20,7 @@ interface NodeDetailsProps {
 export function NodeDetails({ node, recording, position, charts, onClose }: NodeDetailsProps) {
   const valueCount = recording.countNodeValues(node, position);
   const isAlive = recording.isAlive(node, position);
-  const toActorView = ({ name, chart, snapshots }: ActorTrack) => {
+  const toActorView = ({ sessionId: key, name, chart, snapshots }: ActorTrack) => {
     const snapshotPosition = findLastAtMost(snapshots, position) ?? -1;
     const record = recording.at(snapshotPosition) as SnapshotRecord | undefined;
     const { value, context } = getSnapshotFields(record);
@@ -28,7 +28,7 @@ export function NodeDetails({ node, recording, position, charts, onClose }: Node
     const before =
       record && getSnapshotFields(recording.findPreviousSnapshot(snapshotPosition)).context;
     const taken = record?.transitions;
-    return { name, layout, value: isAlive ? value : undefined, context, before, taken };
+    return { key, name, layout, value: isAlive ? value : undefined, context, before, taken };
   };
   const actors = recording.getActiveActors(node, position);
   return (

@@ -19,9 +19,10 @@ export function NodePanel({ id, player, charts, onClose }: NodePanelProps) {
   const [before = [], currentActors = []] = [player.frames.at(-2), player.frame].map((frame) =>
     getNodeActors(frame, id).filter(({ machine }) => charts[machine]),
   );
-  const actors = currentActors.map(({ name, machine, value, context }) => {
-    const previousActor = before.find((actor) => actor.name === name);
+  const actors = currentActors.map(({ path, name, machine, value, context }) => {
+    const previousActor = before.find((actor) => actor.path === path);
     return {
+      key: path,
       name,
       layout: charts[machine],
       value,
@@ -31,6 +32,7 @@ export function NodePanel({ id, player, charts, onClose }: NodePanelProps) {
   });
   const [layout] = Object.values(charts);
   const killedNodePlaceholder = {
+    key: '',
     name: '',
     layout,
     value: undefined,

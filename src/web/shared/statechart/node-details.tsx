@@ -8,6 +8,8 @@ import { getActivePaths, formatStateValue } from '../../../node/statechart/state
 
 /** A snapshot of a node's root actor or one of its child actors. */
 interface InspectedActor {
+  /** Identifies the actor in its node. Names repeat, for example with one `rpc` per message. */
+  key: string;
   name: string;
   layout: PageChart | null | undefined;
   /** The state value, or `undefined` if the actor isn't running. */
@@ -34,8 +36,8 @@ const NO_ACTIVE_STATES: ReadonlySet<string> = new Set();
  * from the latest event.
  */
 export function NodeDetailsPanel({ id, actors, note, clock, onClose }: NodeDetailsProps) {
-  const [selectedName, setSelectedName] = useState<string>();
-  const actor = actors.find(({ name }) => name === selectedName) ?? actors[0];
+  const [selectedKey, setSelectedKey] = useState<string>();
+  const actor = actors.find(({ key }) => key === selectedKey) ?? actors[0];
   const {
     name,
     layout,
@@ -48,9 +50,7 @@ export function NodeDetailsPanel({ id, actors, note, clock, onClose }: NodeDetai
   return (
     <section class="focus" aria-label={`Details of ${id}`}>
       <header>
-        <h2>
-          {id}: {state}
-        </h2>
+        <h2>{state ? `${id}: ${state}` : id}</h2>
         <span class="muted">{note}</span>
         <button type="button" onClick={onClose}>
           Close <kbd>Esc</kbd>
@@ -60,10 +60,10 @@ export function NodeDetailsPanel({ id, actors, note, clock, onClose }: NodeDetai
         {actors.length > 1 &&
           actors.map((tabActor) => (
             <button
-              key={tabActor.name}
+              key={tabActor.key}
               type="button"
               aria-pressed={tabActor === actor}
-              onClick={() => setSelectedName(tabActor.name)}
+              onClick={() => setSelectedKey(tabActor.key)}
             >
               {tabActor.name}
             </button>
