@@ -1,5 +1,5 @@
 import type { AnyActor } from 'xstate';
-import { getCurrentSnapshot } from './actor-internals.ts';
+import { getCurrentSnapshot, isStopped } from './actor-internals.ts';
 import type { InterpreterScope, Transition } from './interpreter-internals.ts';
 
 type System = InterpreterScope['system'];
@@ -26,6 +26,15 @@ export function watchMicrosteps(system: System, onCreate: (actor: AnyActor) => v
       system.onMicrostep?.(transitions, actor, event.snapshot?.context, event.event);
     } else if (actor && getCurrentSnapshot(actor) === undefined) onCreate(actor);
     inspect(event);
+  };
+}
+
+/** XState ignores events for stopped actors too, but its development build warns about each one. */
+export function dropEventsForStoppedActors(root: AnyActor): void {
+  const system = root.system as { _relay?(source: unknown, target: object, event: unknown): void };
+  const { _relay: relay } = system;
+  system._relay = (source, target, event) => {
+    if (!isStopped(target)) relay?.(source, target, event);
   };
 }
 

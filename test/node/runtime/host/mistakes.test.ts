@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { simulate, verify } from 'maelstate/testing';
-import { type AnyStateMachine, assign, createMachine, emit, raise, setup } from 'xstate';
+import { type AnyStateMachine, assign, createMachine, emit, raise, sendTo, setup } from 'xstate';
 import { fast } from '../../../../src/fast.ts';
 import {
   defineProtocol,
@@ -59,6 +59,17 @@ describe.each([
     ['replyTo() takes a function', onGo(replyTo({} as never))],
   ])('fails the node and sends nothing more: %s', (reason, config) => {
     expect(run(config)).toMatchObject({ sent: [], failures: [expect.stringContaining(reason)] });
+  });
+
+  it.each([
+    ['n1', true],
+    ['c3', true],
+    ['lin-kv', true],
+    ['worker', false],
+  ])('suggests emit for sendTo(%p): %p', (target, isSuggested) => {
+    const [failure] = run(onGo(sendTo(target, { type: 'gossip' }))).failures as [string];
+    expect(failure).toContain('Unable to send event');
+    expect(failure.includes(`emit({ type: 'send', dest: '${target}'`)).toBe(isSuggested);
   });
 
   it('accepts a set of destinations, and a wrong reply() that never runs', () => {
