@@ -2,6 +2,7 @@ import { assertEvent, assign, emit, setup } from 'xstate';
 import { errorCodes } from '../../wire/error-codes.ts';
 import type { Body, EndpointId } from '../../wire/message.ts';
 import { RpcError } from '../rpc-error.ts';
+import { isNodeActor, reportUnsentRpc } from './node-system.ts';
 
 /** The input of the `rpc` actor. */
 export interface RpcInput {
@@ -60,7 +61,10 @@ export const rpc = setup({
   delays: { patience: ({ context }) => context.timeoutMs },
   guards: { isError: ({ event }) => event.body.type === 'error' },
   actions: {
-    ask: emit(({ context: { dest, body } }) => ({ type: 'rpc.request', dest, body })),
+    ask: emit(({ context: { dest, body }, self }) => {
+      if (!isNodeActor(self)) reportUnsentRpc();
+      return { type: 'rpc.request', dest, body };
+    }),
     keepReply: assign(({ event }) => ({ reply: event.body })),
     keepError: assign(({ event }) => {
       assertEvent(event, 'rpc.reply');
