@@ -11,6 +11,15 @@ type ModuleBody = (exports: unknown, module: { exports: unknown }, ...rest: unkn
 /** Evaluates a module on the first call, and returns its exports. */
 type Loader = () => unknown;
 
+/** A bundled file as it was passed to `define`, and the arguments for its body. */
+interface Evaluation {
+  file: string;
+  owner: BundledPackage;
+  loadBindings: Loader | undefined;
+  bind: (...scope: unknown[]) => ModuleBody;
+  args: Parameters<ModuleBody>;
+}
+
 /**
  * Creates the part of a bundle that connects its packages to their installed files. Each evaluation
  * of the bundle has its own instance.
@@ -125,10 +134,30 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
     return globalThis.Object.assign(new globalThis.Error(message, { cause }), { code });
   }
 
+  /** Evaluates the bundled code at the location of its installed file. */
+  function loadInPackage({ file, owner, loadBindings, bind, args }: Evaluation): void {
+    const loadOwnBindings = () => callFrom(file, loadBindings?.());
+    bind(createPackageRequire(file, owner), file, dirname(file), loadOwnBindings)(...args);
+  }
+
+  /** Evaluates the bundled code at the location of the bundle. */
+  function loadWithoutPackage({ owner, loadBindings, bind, args }: Evaluation): void {
+    const load = owner.importsAddon && isReplaced(owner) ? refuseAddon : bundleRequire;
+    try {
+      bind(load, bundleFile, dirname(bundleFile), loadBindings)(...args);
+    } catch (error) {
+      throw explainMissingFiles(owner, error);
+    }
+  }
+
+  /** Evaluates the installed file instead of the bundled code, so that stack frames have its name. */
+  function loadInstalledCopy({ file, owner, args: [, bundled] }: Evaluation): void {
+    bundled.exports = loadFromDisk(file, owner);
+  }
+
   return {
     /**
-     * Registers a bundled CommonJS file. Without its installed package, the file gets the location
-     * of the bundle.
+     * Registers a bundled CommonJS file.
      *
      * @param loadBindings the loader of `bindings`, if the file imports it. That package finds an
      *   addon from the first file in the call stack other than its own.
@@ -139,37 +168,18 @@ export function createPackageRuntime(bundleFile: string, packages: Record<string
       file: string,
       loadBindings: Loader | undefined,
       createLoader: (body: ModuleBody) => Loader,
-      bind: (...scope: unknown[]) => ModuleBody,
+      bind: Evaluation['bind'],
     ): Loader {
       const owner = packages[file];
-      const loader = createLoader(
-        owner
-          ? (...args) => {
-              if (isReplaced(owner) || !isAccessible(file)) {
-                try {
-                  const isMismatch = owner.importsAddon && isReplaced(owner);
-                  bind(
-                    isMismatch ? refuseAddon : bundleRequire,
-                    bundleFile,
-                    dirname(bundleFile),
-                    loadBindings,
-                  )(...args);
-                } catch (error) {
-                  throw explainMissingFiles(owner, error);
-                }
-              } else if (owner.name === 'bindings') args[1].exports = loadFromDisk(file, owner);
-              else {
-                const loadOwnBindings = () => callFrom(file, loadBindings?.());
-                bind(
-                  createPackageRequire(file, owner),
-                  file,
-                  dirname(file),
-                  loadOwnBindings,
-                )(...args);
-              }
-            }
-          : bind(),
-      );
+      const evaluate: ModuleBody | undefined =
+        owner &&
+        ((...args) => {
+          const evaluation = { file, owner, loadBindings, bind, args };
+          if (isReplaced(owner) || !isAccessible(file)) loadWithoutPackage(evaluation);
+          else if (owner.name === 'bindings') loadInstalledCopy(evaluation);
+          else loadInPackage(evaluation);
+        });
+      const loader = createLoader(evaluate ?? bind());
       // A computed `require` can load a file before the bundle defines it.
       if (!loaders.has(file)) loaders.set(file, loader);
       return loaders.get(file) as Loader;
