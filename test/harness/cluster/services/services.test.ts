@@ -62,7 +62,8 @@ it('seq-kv returns the latest values to a node after that node writes', () => {
   const service = createSeqKv(Random.fromSeed(1));
   for (let value = 1; value <= 20; value++) service.serve('n1', write('x', value));
   const isStale = () => (service.serve('n0', read('x')) as Body).value !== 20;
-  while (!isStale());
+  // Reads only move forward, so this stops at the first stale one.
+  expect(Array.from({ length: 100 }).some(isStale)).toBe(true);
   service.serve('n0', write('mine', 'new'));
   expect(isStale()).toBe(false);
 });
