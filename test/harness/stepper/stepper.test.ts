@@ -32,11 +32,14 @@ describe('Stepper', () => {
     expect(stepper.waiting).toHaveLength(4);
   });
 
-  it('loses messages that are dropped, cross a partition, or reach a killed node', () => {
-    for (const choices of [['drop n0 n1'], ['cut n0', 'deliver n0 n1'], ['kill n1', 'deliver']]) {
-      const stepper = new Stepper(target, [...gossipInFlight, ...choices, 'heal']);
-      expect([stepper.waiting, getMessagesByNode(stepper)[1] ?? []]).toEqual([[], []]);
-    }
+  it.each([
+    ['is dropped', ['drop n0 n1']],
+    ['crosses a partition', ['cut n0', 'deliver n0 n1', 'heal']],
+    ['reaches a killed node', ['kill n1', 'deliver', 'restart n1']],
+  ])('loses a message that %s', (_, choices) => {
+    const stepper = new Stepper(target, [...gossipInFlight, ...choices]);
+    expect(stepper.waiting).toEqual([]);
+    expect(getMessagesByNode(stepper)).toEqual([[7], [], []]);
   });
 
   it('loses a value that a killed node had not replicated', () => {
