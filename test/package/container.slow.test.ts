@@ -48,7 +48,10 @@ test('the documented Dockerfile starts a ready service from a package tarball', 
     .split('\n')
     .map((line) => /^(\w+) (.*)$/.exec(line)?.slice(1) as string[]);
   const [, entry] = lines.pop() as [string, string];
-  for (const [step, rest] of lines as [string, string][]) steps[step]?.(rest);
+  for (const [step, rest] of lines as [string, string][]) {
+    expect(Object.keys(steps)).toContain(step);
+    steps[step]!(rest);
+  }
 
   const [command, ...args] = JSON.parse(adaptToHost(entry)) as [string, ...string[]];
   const env = { ...process.env, MAELSTATE_TOKEN: 'c0ffee'.repeat(4) };
