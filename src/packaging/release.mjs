@@ -1,6 +1,6 @@
 // Prepares a release. `node src/packaging/release.mjs v1.2.3` checks that the package version and
 // the changelog match the tag. With `--fill-in`, it also writes the repository and site URLs to
-// package.json and README.md. Those URLs come from the GitHub Actions environment.
+// package.json and README.md. Those URLs come from environment variables that GitHub Actions sets.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 

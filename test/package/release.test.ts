@@ -75,3 +75,19 @@ describe('release.mjs', () => {
     expect(readme).toContain('](https://github.com/Ann/cluster/raw/v1.2.3/src/site/cluster.svg)');
   });
 });
+
+describe('the Publish step of the release workflow', () => {
+  const workflow = readFileSync(join(root, '.github/workflows/release.yml'), 'utf8');
+  const [, script] = workflow.split(/name: Publish\s+run: \|/);
+
+  it.each([
+    ['skips a published version', 'echo 1.2.3', /^maelstate 1.2.3 is already published.\n$/],
+    ['publishes a version that npm reports as missing', 'return 1', /^publish .* --tag latest/],
+    ['publishes a version for which npm prints nothing', 'true', /^publish .* --tag latest/],
+  ])('%s', (_, view, output) => {
+    const fakeNpm = `npm() { if [ "$1" = view ]; then ${view}; else echo "$@"; fi; }`;
+    const env = { PATH: process.env.PATH, GITHUB_REF_NAME: 'v1.2.3', RUNNER_TEMP: directory };
+    const result = spawnSync('bash', ['-ec', fakeNpm + script], { env, encoding: 'utf8' });
+    expect(result).toMatchObject({ status: 0, stdout: expect.stringMatching(output) });
+  });
+});
