@@ -6,7 +6,7 @@ import { cpus } from 'node:os';
 import { resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { alternate, median, medianRatio, printTable } from './support/compare.mjs';
+import { alternate, formatRatio, median, printTable } from './support/compare.mjs';
 import { Follower } from './support/follower.mjs';
 
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 7);
@@ -191,7 +191,7 @@ async function compare(title, measure) {
   );
   const getSamples = (name, key) => runs[name].map((result) => result[key] ?? 0);
   const formatSpeedRatio = (name, key) =>
-    medianRatio(getSamples('control: batched', key), getSamples(name, key)).toFixed(2);
+    formatRatio(getSamples('control: batched', key), getSamples(name, key));
   printTable([
     ['node', 'median', 'speed, batched = 1', 'CPU', 'speed by CPU', 'peak memory'],
     ...Object.keys(runs).map((name) => [

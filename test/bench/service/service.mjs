@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { alternate, median, medianRatio, printTable } from '../support/compare.mjs';
+import { alternate, formatRatio, median, printTable } from '../support/compare.mjs';
 import { killBenchProcesses, startEtcd, startMaelstateCluster } from './clusters.mjs';
 import { benchmarkStateGrowth } from './grow.mjs';
 
@@ -103,7 +103,7 @@ async function compare(size, keys) {
     printTable([HEADER, ...rows]);
     for (const other of Object.keys(systems).slice(1)) {
       const ratio = (metric) =>
-        medianRatio(getSamples('maelstate', metric), getSamples(other, metric)).toFixed(2);
+        formatRatio(getSamples('maelstate', metric), getSamples(other, metric));
       const [rate, p50, slow, cpu] = ['rate', 'median', 'slow', 'cpu'].map(ratio);
       print(`  maelstate / ${other}: writes ${rate}, median ${p50}, p99 ${slow}, CPU ${cpu}`);
     }

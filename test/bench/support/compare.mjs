@@ -31,6 +31,13 @@ export function medianRatio(numerators, denominators) {
   return median(numerators.map((a, round) => a / denominators[round]));
 }
 
+/** Formats the median of the per-round ratios with their range, such as `0.79 (0.71–0.85)`. */
+export function formatRatio(numerators, denominators) {
+  const ratios = numerators.map((a, round) => a / denominators[round]);
+  const [low, high] = [Math.min(...ratios), Math.max(...ratios)];
+  return `${median(ratios).toFixed(2)} (${low.toFixed(2)}–${high.toFixed(2)})`;
+}
+
 /** Prints a table with the first column left-aligned and the other columns right-aligned. */
 export function printTable(rows) {
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)));
