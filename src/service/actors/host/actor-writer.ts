@@ -8,13 +8,13 @@ import type { IdempotencyRecord } from './commands/idempotency.ts';
 export class RejectedWriteError extends Error {}
 
 /**
- * A back end's one write operation, named after the actor store's `keep` command. It commits its
+ * A back end's one write operation, which runs the actor store's `keep` command. It commits its
  * arguments atomically, and rejects if ownership was lost. Hosts use it through `ActorWriter`.
  *
  * Only a `RejectedWriteError` or a definite `RpcError` shows that nothing was written. After any
  * other error, the host's state may be out of date, so the back end must stop the host.
  */
-export type Keep = (
+export type AtomicWrite = (
   change?: PersistedChange,
   unhandled?: IdempotencyRecord,
   deliveries?: DeliveryUpdates,
@@ -50,8 +50,8 @@ function rethrowWithOutcome(error: unknown): never {
   throw new RpcError('crash', `The outcome of a write is unknown: ${getErrorMessage(error)}`);
 }
 
-export function createActorWriter(keep: Keep): ActorWriter {
-  const write: Keep = (change, unhandled, deliveries) =>
+export function createActorWriter(keep: AtomicWrite): ActorWriter {
+  const write: AtomicWrite = (change, unhandled, deliveries) =>
     keep(change, unhandled, deliveries).catch(rethrowWithOutcome);
   return {
     confirmOwnership: () => write(),

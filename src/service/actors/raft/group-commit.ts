@@ -1,6 +1,6 @@
 import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
-import type { Keep } from '../host/actor-writer.ts';
+import type { AtomicWrite } from '../host/actor-writer.ts';
 import type { PersistedChange, DeliveryUpdates } from '../stored-state.ts';
 import { MAX_BATCH_LENGTH, measureChange, sumLengths } from '../change-size.ts';
 import type { IdempotencyRecord } from '../host/commands/idempotency.ts';
@@ -12,7 +12,7 @@ import type { IdempotencyRecord } from '../host/commands/idempotency.ts';
 type BatchMetadata = { untaken: IdempotencyRecord[] } & Required<DeliveryUpdates>;
 
 /** Commits one batch as a single Raft entry. */
-export type BatchWriter = (changes: PersistedChange[], others: BatchMetadata) => Promise<void>;
+export type BatchWriter = (changes: PersistedChange[], metadata: BatchMetadata) => Promise<void>;
 
 /**
  * Creates a group commit function, which combines the writes from one event loop iteration into one
@@ -23,9 +23,9 @@ export type BatchWriter = (changes: PersistedChange[], others: BatchMetadata) =>
 export function createGroupCommit(
   write: BatchWriter,
   getStoredActor: (id: string) => PersistedActor | undefined,
-): Keep {
+): AtomicWrite {
   let batch:
-    | { changes: PersistedChange[]; others: BatchMetadata; written: Promise<void> }
+    | { changes: PersistedChange[]; metadata: BatchMetadata; written: Promise<void> }
     | undefined;
   let length = 0;
   return (change, receipt, { arrivals = [], settled = [] } = {}): Promise<void> => {
@@ -37,18 +37,18 @@ export function createGroupCommit(
       sumLengths(settled);
     if (!batch || (added > 0 && length + added > MAX_BATCH_LENGTH)) {
       const changes: PersistedChange[] = [];
-      const others: BatchMetadata = { untaken: [], arrivals: [], settled: [] };
+      const metadata: BatchMetadata = { untaken: [], arrivals: [], settled: [] };
       const nextIteration = new Promise<void>((resolve) => setImmediate(resolve));
       const written = nextIteration.then(() => {
         if (batch?.changes === changes) batch = undefined;
-        return write(changes, others);
+        return write(changes, metadata);
       });
-      [batch, length] = [{ changes, others, written }, 0];
+      [batch, length] = [{ changes, metadata, written }, 0];
     }
     if (change) batch.changes.push(change);
-    if (receipt) batch.others.untaken.push(receipt);
-    batch.others.arrivals.push(...arrivals);
-    batch.others.settled.push(...settled);
+    if (receipt) batch.metadata.untaken.push(receipt);
+    batch.metadata.arrivals.push(...arrivals);
+    batch.metadata.settled.push(...settled);
     length += added;
     return batch.written;
   };
