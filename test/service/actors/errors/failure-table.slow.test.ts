@@ -22,8 +22,9 @@ function testErrors(getStorage: () => object): void {
     'every bug in user code is reported on every trigger (strictErrors: %p)',
     async (strictErrors) => {
       const { stdout } = await run('failure-table.ts', { ...getStorage(), strictErrors });
-      const { expected, observed } = JSON.parse(stdout);
+      const { expected, observed, leaks } = JSON.parse(stdout);
       expect(observed).toEqual(expected);
+      expect(leaks).toEqual([]);
     },
     TIMEOUT_MS,
   );

@@ -24,12 +24,14 @@ const { strictErrors, ...storage } = JSON.parse(process.argv[2]!);
 type Outcome = 'caller' | 'dead letter' | 'error' | 'waiting' | 'log';
 const dropped: Outcome = strictErrors ? 'error' : 'log';
 
+const PASSWORD = 'made-up-password';
+
 class Defect {
   cents = 1;
 }
 const createInstance = () => new Defect();
 function throwDefect(): never {
-  throw new Error('Defect');
+  throw new Error(`Defect at https://shop:${PASSWORD}@pay.example`);
 }
 const throwLater = () => void setTimeout(throwDefect, 1);
 const forever = () => new Promise<never>(() => {});
@@ -179,7 +181,7 @@ isUpgraded = true;
 const services = await deploy('2');
 const { table } = services;
 
-const namesCause = (text = '') => text.includes('Defect');
+const namesCause = (text = '') => text.includes('Defect') && !text.includes(PASSWORD);
 const rejected: Record<string, string> = {};
 for (const { id, trigger } of cells) {
   try {
@@ -211,4 +213,5 @@ for (const [id, outcome] of Object.entries(observed))
   if (outcome === 'log')
     await table.send(id, { type: 'ping' }).catch(() => (observed[id] = 'frozen'));
 await services.close();
-process.stdout.write(JSON.stringify({ expected, observed }));
+const leaks = logs.filter((line) => line.includes(PASSWORD));
+process.stdout.write(JSON.stringify({ expected, observed, leaks }));
