@@ -6,6 +6,7 @@ import { getActorStatus, getStateTags } from '../system/states.ts';
 import { toDisplayJson, withDisplayLimit } from '../values/display.ts';
 import type { ActorDetails, ActorView } from './follow-actor.ts';
 import type { PersistedActorSnapshot } from '../system/system-actor.ts';
+import { maskUserInfo } from '../history/mask-text.ts';
 
 export { toDisplayJson };
 
@@ -25,7 +26,9 @@ export function toActorView(
   const { value } = snapshot;
   const status = getActorStatus(machine, { status: snapshot.status, value, waits });
   const view = buildView(snapshot, status, getStateTags(machine, value));
-  return status === 'waiting' && waits !== undefined ? { ...view, waits } : view;
+  return status === 'waiting' && waits !== undefined
+    ? { ...view, waits: maskUserInfo(waits) }
+    : view;
 }
 
 function buildView(
