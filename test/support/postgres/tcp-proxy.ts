@@ -1,13 +1,16 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
 
 /** The message that ends a statement in PostgreSQL's extended query protocol. */
 const SYNC = Buffer.from([0x53, 0, 0, 0, 4]);
 
-/** A loopback proxy that can reset its connections or go silent, like a failing network. */
+/** A loopback proxy that can be slow, reset its connections, or go silent, like a failing network. */
 export class TcpProxy {
   /** New connections go to this port. */
   targetPort: number;
+  /** How long the data of a client takes to reach the server. */
+  delayMs = 0;
   readonly #server = createServer({ noDelay: true }, (client) => this.#accept(client));
   readonly #sockets = new Set<Socket>();
   readonly #dropping = new WeakSet<Socket>();
@@ -69,7 +72,12 @@ export class TcpProxy {
 
   #accept(client: Socket): void {
     const server = connect({ port: this.targetPort, host: '127.0.0.1', noDelay: true });
-    client.on('data', (chunk: Buffer) => {
+    client.on('data', async (chunk: Buffer) => {
+      if (this.delayMs > 0) {
+        client.pause();
+        await delay(this.delayMs);
+        client.resume();
+      }
       if (this.#isSilent || this.#dropping.has(client)) return;
       if (!this.#cut || !chunk.includes(this.#cut.marker)) return void server.write(chunk);
       const end = chunk.lastIndexOf(SYNC);

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { assign, createMachine, SimulatedClock } from 'xstate';
 import { RpcError } from '../../../../src/node/api/rpc-error.ts';
+import { QueuedCommands } from '../../../../src/service/actors/host/commands/queued-commands.ts';
 import {
   WAKEUP_BATCH_SIZE,
   WakeupScheduler,
@@ -133,4 +134,20 @@ test('a start does not join an attempt that precedes a deletion', async () => {
   const responses = Promise.all([start(), end(), end(), start()]);
   unblock();
   expect((await responses).at(-1)).toMatchObject({ isNew: true });
+});
+
+test.each([
+  [{ type: 'send' }, { taken: true }, true],
+  [{ type: 'send' }, { taken: false }, false],
+  [{ type: 'send', ...RETRY }, { taken: false }, true],
+  [{ type: 'start' }, { isNew: true }, true],
+  [{ type: 'start' }, { isNew: false }, false],
+  [{ type: 'end' }, { isGone: false }, true],
+])('a queued retry of %j reuses the response %j: %p', async (command, response, isReused) => {
+  const [queued, record] = [new QueuedCommands(), { key: 'k', asked: 'a' }];
+  const retry = queued.joinOrEnqueue({ ...command, ...RETRY } as never, record, (onStart) =>
+    flushPromises().then(() => onStart() ?? {}),
+  );
+  queued.shareIfFinal(command as never, record, response as object);
+  expect(await retry).toEqual(isReused ? response : {});
 });
