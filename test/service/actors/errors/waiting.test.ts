@@ -159,3 +159,27 @@ test('end() deletes an actor whose migration was blocked, even if it would now s
   hook.result = { value: 'z' };
   expect(await actors.end('a')).toMatchObject({ isGone: true });
 });
+
+test.each([true, false])(
+  'the next timer retries a migration that threw, once (isFixed: %p)',
+  async (isFixed) => {
+    const world = { hasRates: false, migrations: 0, releases: 0 };
+    const states = {
+      held: { after: { 60_000: 'expired' } },
+      expired: { entry: () => world.releases++ },
+    };
+    const hold = (version: string) => createMachine({ version, initial: 'held', states });
+    const migrate = () => {
+      world.migrations++;
+      if (!world.hasRates) throw new Error('The rates are not loaded');
+      return undefined;
+    };
+    const before = startActors(hold('1'));
+    await before.start('a');
+    const holds = await before.restart({ default: hold('2'), migrate });
+    await holds.pass(3000);
+    Object.assign(world, { hasRates: isFixed, migrations: 0 });
+    await holds.pass(3_600_000);
+    expect(world).toMatchObject({ migrations: 1, releases: isFixed ? 1 : 0 });
+  },
+);
