@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { createMachine, fromPromise } from 'xstate';
+import echo from '../../machines/echo/echo.ts';
 import locks from '../../machines/locks/locks.ts';
 import cart from '../support/actors/cart.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
@@ -203,4 +204,10 @@ describeOnNats('three applications that serve the same machine', () => {
     await Promise.all([second.close(), third.close()]);
     await server.stop();
   });
+});
+
+test('serve() rejects a machine that has a protocol, and leaves the data directory free', async () => {
+  const options = { dataDir: join(directory, 'protocol'), ...quiet };
+  await expect(serve(echo as never, options)).rejects.toThrow(/has a protocol.*maelstate run/);
+  await (await serve(cart, options)).close();
 });
