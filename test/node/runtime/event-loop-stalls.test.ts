@@ -1,6 +1,6 @@
-import { describe, expect, it } from '@jest/globals';
+import { describe, expect, it, jest } from '@jest/globals';
 import { setTimeout as delay } from 'node:timers/promises';
-import { measureTask } from '../../../src/node/runtime/host/task-timing.ts';
+import { measureTask, startTaskTiming } from '../../../src/node/runtime/host/task-timing.ts';
 import {
   describeStall,
   monitorEventLoopStalls,
@@ -41,4 +41,16 @@ describe('an event loop stall', () => {
     const measurements = { gcMs: 0, longest: { ms: 0, what: '' }, ...overrides };
     expect(describeStall('n0', 1000, measurements)).toContain(text);
   });
+});
+
+it("task timing doesn't call performance.now, which a sandbox counts as a node's use of the clock", () => {
+  startTaskTiming();
+  const now = jest.spyOn(performance, 'now');
+  measureTask(
+    () => 'a task',
+    () => {},
+  );
+  const { length } = now.mock.calls;
+  now.mockRestore();
+  expect(length).toBe(0);
 });
