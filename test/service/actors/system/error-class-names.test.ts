@@ -1,4 +1,8 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
+import { RpcError } from '../../../../src/node/api/rpc-error.ts';
+import { brandClass } from '../../../../src/node/wire/brand-class.ts';
 
 /** Creates classes whose source code has the same length, as a bundler's renamed classes do. */
 const createClass = (name: string) =>
@@ -30,4 +34,44 @@ test('a suffix still distinguishes two classes of one name', async () => {
   expect(find('Missing$1<Error')).toBe(Second.prototype);
   expect(find('Missing$1<Error', length + 1)).toBe(Second.prototype);
   expect(find('Missing$2<Error')).toBe(Error.prototype);
+});
+
+test('every error class of the package that can reach an actor is known without a heap scan', async () => {
+  jest.resetModules();
+  const classes = await import('../../../../src/service/actors/values/error-classes.ts');
+  const { toServiceDefinition } = await import('../../../../src/service/service-definition.ts');
+  const { createMachine } = await import('xstate');
+  toServiceDefinition(createMachine({}), 'order');
+  const root = join(import.meta.dirname, '../../../../src');
+  // The PostgreSQL back end and the HTTP server convert their errors to replies.
+  const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /^(node|replication|service(?!.(postgres|http)\b))\b.*\.ts$/.test(file),
+  );
+  const isKnown: Record<string, boolean> = {};
+  for (const path of files.map((file) => join(root, file))) {
+    for (const [, name = ''] of readFileSync(path, 'utf8').matchAll(
+      /class (\w+) extends \w*Error\b/g,
+    )) {
+      const Class = (await import(path))[name];
+      const names: string[] = [];
+      for (let next = Class; next?.name; next = Object.getPrototypeOf(next)) names.push(next.name);
+      const id = { lineage: names.join('<'), sourceLength: String(Class).length };
+      isKnown[name] = Boolean(classes.getKnownErrorPrototype(id));
+    }
+  }
+  expect(isKnown).toHaveProperty('ValueError');
+  expect(Object.keys(isKnown).filter((name) => !isKnown[name])).toEqual([]);
+});
+
+test("a built file's copy of RpcError is stored as the host's class, unlike its subclass", async () => {
+  const { registerErrorPrototype } =
+    await import('../../../../src/service/actors/values/error-classes.ts');
+  const Copy = createClass('RpcError');
+  brandClass(Copy, 'rpcError');
+  class Declined extends Copy {}
+  expect(registerErrorPrototype(Copy.prototype)).toEqual({
+    lineage: 'RpcError<Error',
+    sourceLength: String(RpcError).length,
+  });
+  expect(registerErrorPrototype(Declined.prototype).lineage).toBe('Declined<RpcError<Error');
 });
