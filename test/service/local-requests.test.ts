@@ -24,3 +24,11 @@ test('a request is rejected if the node never starts', async () => {
     'not running yet',
   );
 });
+
+test('a timeout is reported in whole milliseconds', async () => {
+  const requests = new LocalRequests('n0', () => {});
+  requests.open();
+  expect(await requests.ask({ type: 'read' }, undefined, 2.045)).toMatchObject({
+    text: 'The node did not respond within 2 ms',
+  });
+});

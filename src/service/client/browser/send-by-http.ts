@@ -20,7 +20,9 @@ export async function sendByHttp(
     const shards = response.headers.get(SHARDS_HEADER) ?? undefined;
     return { status: response.status, shards, text: await response.text() };
   } catch (error) {
-    throw controller.signal.aborted ? new Error(`timed out after ${timeoutMs} ms`) : error;
+    throw controller.signal.aborted
+      ? new Error(`timed out after ${Math.round(timeoutMs)} ms`)
+      : error;
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', abort);

@@ -95,7 +95,7 @@ export async function createNatsCaller(
         const reply = new Promise<Body>((resolve, reject) => {
           pending.set(msgId, { resolve, reject });
           const onTimeout = () => {
-            const text = `Request "${body.type}" timed out after ${timeoutMs} ms`;
+            const text = `Request "${body.type}" timed out after ${Math.round(timeoutMs)} ms`;
             reject(new RpcError('timeout', wire.isOpen ? text : `${text}. ${disconnectedMessage}`));
           };
           timer = setTimeout(onTimeout, timeoutMs);

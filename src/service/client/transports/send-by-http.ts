@@ -43,7 +43,8 @@ export function sendByHttp(
       response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject);
       response.on('end', () => resolve({ status, shards, text: Buffer.concat(chunks).toString() }));
     });
-    const onTimeout = () => outgoing.destroy(new Error(`timed out after ${timeoutMs} ms`));
+    const onTimeout = () =>
+      outgoing.destroy(new Error(`timed out after ${Math.round(timeoutMs)} ms`));
     const timer = setTimeout(onTimeout, timeoutMs);
     outgoing.on('close', () => clearTimeout(timer));
     outgoing.on('error', reject).end(body);

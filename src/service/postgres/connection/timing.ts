@@ -26,7 +26,7 @@ export function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<
   return new Promise((resolve, reject) => {
     // After a blocked event loop, `setImmediate` lets a response that has already arrived win.
     const expire = () =>
-      setImmediate(() => reject(new TimeoutError(`timed out after ${timeoutMs} ms`)));
+      setImmediate(() => reject(new TimeoutError(`timed out after ${Math.round(timeoutMs)} ms`)));
     const timer = setTimeout(expire, timeoutMs);
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
