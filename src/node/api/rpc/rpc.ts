@@ -74,7 +74,7 @@ export const rpc = setup({
     keepTimeout: assign(({ context: { dest, body, timeoutMs } }) => ({
       error: new RpcError(
         'timeout',
-        `${dest} did not reply to ${body.type} within ${timeoutMs} ms`,
+        `${dest} did not reply to ${body.type} within ${Math.round(timeoutMs)} ms`,
       ),
     })),
     throwError: ({ context }) => {
