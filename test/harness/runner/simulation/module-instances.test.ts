@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
-import { assign, emit, setup } from 'xstate';
+import { assign, emit, fromCallback, fromPromise, setup, spawnChild } from 'xstate';
 import { z } from 'zod';
 import { shareProtocol } from '../../../../src/harness/cluster/simulated-node/share-protocol.ts';
 import { SimulationSeries } from '../../../../src/harness/fuzzer/simulation-series.ts';
@@ -336,3 +336,25 @@ it.each([[[]], [[{ kind: 'kill' as const, nodes: ['n1'], from: 0.8, to: 0.9 }]]]
     expect(results['valid?']).toBe(true);
   },
 );
+
+describe('real I/O', () => {
+  const startIo = () => fs.promises.stat('.');
+
+  it.each<[string, () => unknown]>([
+    ['an interval', () => setInterval(startIo, 700).unref()],
+    ['a nested timer', () => setTimeout(() => setTimeout(startIo, 400), 400)],
+    ['a promise', () => new Promise((resolve) => setTimeout(resolve, 700)).then(startIo)],
+  ])('in %s of the module is not blamed on an actor', async (_, start) => {
+    let loads = 0;
+    const program = load(() => {
+      if (loads++ > 0) start(); // The first instance would start a real timer.
+      return { actions: spawnChild(fromCallback(() => {})) };
+    });
+    expect(await getProblems(program)).toEqual([]);
+  });
+
+  it('in an actor of an isolated node fails the test', async () => {
+    const program = load(() => ({ actions: spawnChild(fromPromise(startIo)) }));
+    expect(await getProblems(program)).toEqual(['broken rule']);
+  });
+});
