@@ -18,10 +18,10 @@ export function withImmediateReads(program: NodeProgram): NodeProgram {
   patchReadFile(fs, callbackify(readNow));
   return {
     ...program,
-    another() {
+    another(onFailure) {
       isLoading = true;
       try {
-        return another();
+        return another(onFailure);
       } finally {
         isLoading = false;
       }

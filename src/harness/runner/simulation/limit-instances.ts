@@ -16,7 +16,12 @@ export function limitInstances(program: NodeProgram): NodeProgram {
   if (!another) return program;
   return {
     ...program,
-    another: () => (hasSpareMemory() && hasSpareDescriptors() ? another() : undefined),
+    another(onFailure) {
+      if (!hasSpareMemory()) onFailure?.("the module's copies use too much memory");
+      else if (!hasSpareDescriptors()) onFailure?.("the module's copies hold too many open files");
+      else return another(onFailure);
+      return undefined;
+    },
   };
 }
 

@@ -107,7 +107,10 @@ it('nodes that share a module can have a RegExp in a literal context', async () 
 
 it('a module that cannot be loaded twice gets a warning', async () => {
   const logs: string[] = [];
-  const program = { ...load(() => ({})), another: () => undefined };
+  const program: NodeProgram = {
+    ...load(() => ({ view: { node: () => ({}), invariant: () => undefined } })),
+    another: (onFailure) => void onFailure?.('it is locked'),
+  };
   const { results } = await runSimulation({
     options,
     program,
@@ -115,7 +118,7 @@ it('a module that cannot be loaded twice gets a warning', async () => {
   });
   expect([results['valid?'], logs[0]]).toEqual([
     true,
-    expect.stringContaining('share its variables'),
+    expect.stringContaining('share its variables, because it is locked'),
   ]);
 });
 
