@@ -29,7 +29,9 @@ export class SimulationSeries {
     const withChecksum = (sum: Journal) => ({ ...simulation, journals: isSample ? [sum] : [] });
     const sharedSum = new MessageChecksum();
     // The isolated run throws the error again, unless sharing caused it.
-    const shared = await runOnce(withChecksum(sharedSum), {}).catch(() => undefined);
+    const shared = await runOnce(withChecksum(sharedSum), { modules: 'shared' }).catch(
+      () => undefined,
+    );
     if (shared && !isSample && !isFailure(shared.results)) return shared;
 
     const isolatedSum = new MessageChecksum();

@@ -11,8 +11,8 @@
 import { inspect } from 'node:util';
 import type { NodeProgram } from '../../../node/api/define-node.ts';
 import { addFields } from '../../../node/wire/add-fields.ts';
+import { splitDescription } from '../../../node/wire/user-frame.ts';
 import type { HostMode } from '../../cluster/hosts/machine-host.ts';
-import { runInSandbox } from '../../cluster/sandbox/sandbox.ts';
 import { NodeSandbox } from '../../cluster/simulated-node/node-sandbox.ts';
 import { PausableClock } from '../../cluster/time/pausable-clock.ts';
 import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
@@ -31,22 +31,84 @@ import {
 } from '../../cluster/simulated-node/view-checks.ts';
 import { withImmediateReads } from './immediate-reads.ts';
 import {
+  logWarning,
   type RunningSimulation,
   runOnce,
   type Simulation,
   type SimulationOutcome,
   startRun,
+  type SteppedRun,
 } from './single-run.ts';
 
 const DISAGREEMENT_WARNING =
   "An invariant gives another result if the nodes share their module. The verdict comes from the run with separate modules, in which view.node sees only its own node's variables. Return plain data about one node from view.node, and combine the nodes' data in the invariant.";
 
+const formatStoppedWarning = (reason: string) =>
+  `The invariant can't see the nodes' classes or module variables for the whole test. Return plain data from view.node, and use only that data in the invariant. The parallel run in which the nodes share their module failed: ${splitDescription(reason).message}`;
+
 const ignore = () => {};
 
-/** Loads an instance for a twin, or returns `undefined` if the user wrote no invariants. */
-export function loadTwin({ program, options }: Simulation): NodeProgram | undefined {
-  const { view, another } = withImmediateReads(program);
-  if (!another || !view || !hasInvariants(view) || isPureView(validateView(view))) return undefined;
+/** Returns whether a program has an invariant other than those of the library's views. */
+export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
+  view !== undefined && hasInvariants(view) && !isPureView(validateView(view));
+
+/**
+ * Runs a simulation in lockstep with its twin, so that the history ends at a violation. The twin
+ * completes each instant first. Unless sharing is harmless, only equal views make the twin relevant.
+ */
+export async function runWithTwin(
+  simulation: Simulation,
+  mode: HostMode,
+  { isSharingHarmless = false } = {},
+): Promise<SimulationOutcome> {
+  const { options } = simulation;
+  /** Why the twin ended early. */
+  let failure: string | undefined;
+  const program = loadInstance(simulation, (reason) => (failure = reason));
+  if (!program) {
+    // If the nodes can't load the module either, they share it with the invariant.
+    if (failure && loadInstance(simulation)) logWarning(simulation, formatStoppedWarning(failure));
+    return runOnce(simulation, mode);
+  }
+  const checks = new TwinChecks(
+    (check) => isSharingHarmless && judge(program, check) !== judge(simulation.program, check),
+  );
+  const twin = startRun({ options, program }, { modules: 'shared', reviewCheck: checks.record });
+  const onStep = async (running: RunningSimulation) => {
+    await simulation.onStep?.(running);
+    const { nextDueMs } = running;
+    checks.advanceTo(nextDueMs);
+    failure ??= await advanceTwin(twin, nextDueMs);
+  };
+  const outcome = await runOnce(
+    { ...simulation, onStep },
+    { loadSeed: options.seed, reviewCheck: checks.review, ...mode },
+  );
+  const disputed = checks.disputedViolation;
+  if (disputed) simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
+  else if (failure && outcome.end === 'completed')
+    logWarning(simulation, formatStoppedWarning(failure));
+  return outcome;
+}
+
+/** Processes the twin's events up to a time. Returns the reason if the twin has ended early. */
+async function advanceTwin(twin: SteppedRun, timeMs: number): Promise<string | undefined> {
+  try {
+    while (!twin.getOutcome() && twin.running.nextDueMs <= timeMs) await twin.step();
+    const outcome = twin.getOutcome();
+    return outcome?.failure?.problem ?? outcome?.reason ?? undefined;
+  } catch (error) {
+    // The checks have any error of the view. Other errors count only if the isolated run has them.
+    return String(error);
+  }
+}
+
+/** Loads an instance that belongs to no node. Its module-level timers never fire. */
+function loadInstance(
+  { program, options }: Simulation,
+  onFailure?: (reason: string) => void,
+): NodeProgram | undefined {
+  const { another } = withImmediateReads(program);
   const time = new SimulatedClock();
   const timers = new PausableClock(time, ignore);
   const sandbox = new NodeSandbox({
@@ -57,47 +119,10 @@ export function loadTwin({ program, options }: Simulation): NodeProgram | undefi
     warn: ignore,
     crash: ignore,
   });
-  const twin = sandbox.withSeparateRandom(() => runInSandbox(sandbox, another));
-  if (twin?.view) validateView(twin.view, { shouldWarn: false }); // The original view has warned.
-  return twin;
-}
-
-/**
- * Runs a simulation in lockstep with its twin, so that the history ends at a violation. The twin
- * completes each instant first.
- */
-export async function runWithTwin(
-  simulation: Simulation,
-  mode: HostMode,
-  program: NodeProgram,
-): Promise<SimulationOutcome> {
-  const checks = new TwinChecks(
-    // If the trials showed that sharing changes the run, only equal views make the twin relevant.
-    (check) =>
-      Boolean(mode.preservesRandom) && judge(program, check) !== judge(simulation.program, check),
-  );
-  const twin = startRun({ options: simulation.options, program }, { reviewCheck: checks.record });
-  let hasTwinThrown = false;
-  const onStep = async (running: RunningSimulation) => {
-    await simulation.onStep?.(running);
-    const { nextDueMs } = running;
-    checks.advanceTo(nextDueMs);
-    if (hasTwinThrown) return;
-    try {
-      while (!twin.getOutcome() && twin.running.nextDueMs <= nextDueMs) await twin.step();
-    } catch {
-      // `checks` has any error of the view. Other errors count only if the isolated run has them.
-      hasTwinThrown = true;
-    }
-  };
-  const loadSeed = simulation.options.seed;
-  const outcome = await runOnce(
-    { ...simulation, onStep },
-    { loadSeed, reviewCheck: checks.review, ...mode },
-  );
-  const disputed = checks.disputedViolation;
-  if (disputed) simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
-  return outcome;
+  const instance = sandbox.withSeparateRandom(() => sandbox.loadModule(() => another?.(onFailure)));
+  // The original view has already warned about unknown properties.
+  if (instance?.view) validateView(instance.view, { shouldWarn: false });
+  return instance;
 }
 
 /** Returns what the invariants of one instance say about the views of a check. */

@@ -18,6 +18,7 @@ import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
 import { getSetupType } from '../../workloads/workload.ts';
 import {
   getNodeForProcess,
+  getTestNodeIds,
   getWorkerCount,
   resolveTestWorkload,
   type TestOptions,
@@ -68,12 +69,17 @@ export interface SimulationOutcome extends TestOutcome {
 }
 
 /** A run that its caller advances. */
-interface SteppedRun {
+export interface SteppedRun {
   running: RunningSimulation;
   /** Returns the outcome if the run has finished, or throws the error that ended it. */
   getOutcome(): SimulationOutcome | undefined;
   /** Processes the next event. Returns a promise only if a node has promises to settle. */
   step(): Promise<void> | undefined;
+}
+
+/** Logs a warning about the whole simulation in the log of its first node. */
+export function logWarning({ options, onLog }: Simulation, text: string): void {
+  onLog?.(getTestNodeIds(options)[0]!, text, 'warning');
 }
 
 /** Runs one simulation, without the determinism check. */

@@ -2,78 +2,62 @@ import type { Results } from '../../checkers/checker.ts';
 import { createUnknownFinding } from '../../checkers/finding.ts';
 import type { HostMode } from '../../cluster/hosts/machine-host.ts';
 import { getTestNodeIds, resolveFaultSchedule, type TestOptions } from '../test-options.ts';
-import { loadTwin, runWithTwin } from './invariant-twin.ts';
+import type { TrialResults } from './choose-mode.ts';
+import { definesOwnInvariant, runWithTwin } from './invariant-twin.ts';
 import { runOnce, type Simulation, type SimulationOutcome } from './single-run.ts';
 
 /** The maximum numbers of nodes and of history events in a trial. */
 const TRIAL_NODES = 3;
 const TRIAL_EVENTS = 200;
 
-interface TrialResult {
-  /**
-   * Whether sharing one module instance changed the history. `false` doesn't prove that sharing is
-   * safe, because the trials are short and have no faults.
-   */
-  needsIsolation: boolean;
-  /** Whether the same seed produces the same history. */
-  isDeterministic: boolean;
-  /** `false` if a twin disturbs the nodes, as it can through a file. Absent if there is no twin. */
-  allowsTwin?: boolean;
-}
-
-const resultsByMachine = new WeakMap<object, TrialResult>();
+const resultsByMachine = new WeakMap<object, TrialResults>();
 
 /**
  * Compares short runs of a program, the first time that it is tested. Call this before the test
  * itself, or the trials would overwrite what the test leaves in files and spies.
  */
-export async function runTrials(simulation: Simulation): Promise<TrialResult> {
+export async function runTrials(simulation: Simulation): Promise<TrialResults> {
   const { machine } = simulation.program;
   const result = resultsByMachine.get(machine) ?? (await compareTrials(simulation));
   resultsByMachine.set(machine, result);
   return result;
 }
 
-async function compareTrials(simulation: Simulation): Promise<TrialResult> {
-  const shared = await runTrial(simulation, (trial) => runOnce(trial, {}));
-  const { history, seconds } = await runTrial(simulation, runIsolated);
-  if (!simulation.program.another)
-    return { needsIsolation: false, isDeterministic: history === shared.history };
-
-  const needsIsolation = history !== shared.history;
-  const isDeterministic =
-    !needsIsolation || (await runTrial(simulation, runIsolated)).history === history;
-  const twin = isDeterministic && loadTwin(simulation);
-  if (!twin) return { needsIsolation, isDeterministic };
-
-  // Ignore the twin's checks, so that only its side effects can change the history.
-  const besideTwin = await runTrial(simulation, (trial) =>
-    runWithTwin(trial, { areModulesIsolated: true, reviewCheck: (own) => own }, twin),
-  );
-  const allowsTwin =
-    besideTwin.history === history && !(await twinChangesRecovery(simulation, seconds));
-  return { needsIsolation, isDeterministic, allowsTwin };
+async function compareTrials(simulation: Simulation): Promise<TrialResults> {
+  const canReload = simulation.program.another !== undefined;
+  const shared = await runTrial(simulation, runShared);
+  const { history, seconds } = await runTrial(simulation, canReload ? runIsolated : runShared);
+  const needsIsolation = canReload && history !== shared.history;
+  const repeated = needsIsolation ? await runTrial(simulation, runIsolated) : shared;
+  const isDeterministic = repeated.history === history;
+  const hasOwnInvariant = definesOwnInvariant(simulation.program);
+  const mayUseTwin = canReload && hasOwnInvariant && isDeterministic;
+  const isDisturbedByTwin =
+    mayUseTwin &&
+    ((await runTrial(simulation, runBesideTwin)).history !== history ||
+      (await twinChangesRecovery(simulation, seconds)));
+  return { canReload, needsIsolation, isDeterministic, hasOwnInvariant, isDisturbedByTwin };
 }
 
-const runIsolated = (trial: Simulation) => runOnce(trial, { areModulesIsolated: true });
+const runShared = (trial: Simulation) => runOnce(trial, { modules: 'shared' });
+const runIsolated = (trial: Simulation) => runOnce(trial, { modules: 'isolated' });
+
+/** Ignores the twin's checks, so that only its side effects can change the history. */
+const runBesideTwin = (trial: Simulation) =>
+  runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own });
 
 /** Restarts the nodes halfway through a trial, because they may read their files only then. */
 async function twinChangesRecovery(simulation: Simulation, trialSeconds: number): Promise<boolean> {
   const { options } = simulation;
   const hasKills = resolveFaultSchedule(options).some(({ kind }) => kind === 'kill');
-  const twin = hasKills && loadTwin(simulation);
-  if (!twin) return false;
+  if (!hasKills) return false;
   const nodes = getTestNodeIds(options).slice(0, TRIAL_NODES);
   const from = Math.min(trialSeconds, options.timeLimit) / 2;
   const schedule = [{ kind: 'kill' as const, nodes, from, to: from + 0.001 }];
   // Ignore the invariants, which can assume that the test never stops every node.
-  const mode: HostMode = { areModulesIsolated: true, reviewCheck: ({ views }) => ({ views }) };
+  const mode: HostMode = { modules: 'isolated', reviewCheck: ({ views }) => ({ views }) };
   const alone = await runTrial(simulation, (trial) => runOnce(trial, mode), schedule);
-  const besideTwin = await runTrial(
-    simulation,
-    (trial) => runWithTwin(trial, mode, twin),
-    schedule,
-  );
+  const besideTwin = await runTrial(simulation, (trial) => runWithTwin(trial, mode), schedule);
   return besideTwin.history !== alone.history;
 }
 

@@ -361,3 +361,51 @@ describe('real I/O', () => {
     expect(await getProblems(program)).toEqual(['broken rule']);
   });
 });
+
+describe("an invariant that can't see the nodes' variables", () => {
+  const view = { node: () => ({}), invariant: () => undefined };
+
+  async function getVerdictAndLogs(program: NodeProgram) {
+    const logs: string[] = [];
+    const { results } = await runSimulation({
+      options,
+      program,
+      onLog: (_, text) => logs.push(text),
+    });
+    return [results['valid?'], ...logs];
+  }
+
+  it('gets a warning if the nodes need isolation and a twin disturbs them', async () => {
+    let globalCalls = 0;
+    const program = load(() => {
+      let calls = 0;
+      const actions = () => {
+        if (++globalCalls > options.nodeCount || ++calls > 1) throw new Error('too many calls');
+      };
+      return { context: () => ({ calls: (globalCalls = 0) }), actions, view };
+    });
+    expect(await getVerdictAndLogs(program)).toEqual([
+      true,
+      expect.stringMatching(/global variable.*can't see/),
+    ]);
+  });
+
+  it.each([
+    [
+      'gets a warning if only the twin crashes',
+      1,
+      [true, expect.stringMatching(/can't see.*too many calls/)],
+    ],
+    ['gets no warning if the nodes crash too', 0, [false]],
+  ])('%s', async (_, maxCalls, expected) => {
+    const program = load(() => {
+      let calls = 0;
+      const actions = () => {
+        if (++calls > maxCalls) throw new Error('too many calls');
+      };
+      return { actions, view };
+    });
+    const [verdict, ...logs] = await getVerdictAndLogs(program);
+    expect([verdict, ...logs.filter((text) => /invariant/.test(String(text)))]).toEqual(expected);
+  });
+});
