@@ -30,6 +30,7 @@ import {
   restoreView,
 } from '../../cluster/simulated-node/view-checks.ts';
 import { withImmediateReads } from './immediate-reads.ts';
+import { PrivateFiles } from './private-files.ts';
 import {
   logWarning,
   type RunningSimulation,
@@ -61,10 +62,20 @@ export async function runWithTwin(
   mode: HostMode,
   { isSharingHarmless = false } = {},
 ): Promise<SimulationOutcome> {
+  const files = new PrivateFiles();
+  return runInLockstep(simulation, mode, files, isSharingHarmless).finally(() => files.close());
+}
+
+async function runInLockstep(
+  simulation: Simulation,
+  mode: HostMode,
+  files: PrivateFiles,
+  isSharingHarmless: boolean,
+): Promise<SimulationOutcome> {
   const { options } = simulation;
   /** Why the twin ended early. */
   let failure: string | undefined;
-  const program = loadInstance(simulation, (reason) => (failure = reason));
+  const program = files.run(() => loadInstance(simulation, (reason) => (failure = reason)));
   if (!program) {
     // If the nodes can't load the module either, they share it with the invariant.
     if (failure && loadInstance(simulation)) logWarning(simulation, formatStoppedWarning(failure));
@@ -73,12 +84,14 @@ export async function runWithTwin(
   const checks = new TwinChecks(
     (check) => isSharingHarmless && judge(program, check) !== judge(simulation.program, check),
   );
-  const twin = startRun({ options, program }, { modules: 'shared', reviewCheck: checks.record });
+  const twin = files.run(() =>
+    startRun({ options, program }, { modules: 'shared', reviewCheck: checks.record }),
+  );
   const onStep = async (running: RunningSimulation) => {
     await simulation.onStep?.(running);
     const { nextDueMs } = running;
     checks.advanceTo(nextDueMs);
-    failure ??= await advanceTwin(twin, nextDueMs);
+    failure ??= await files.run(() => advanceTwin(twin, nextDueMs));
   };
   const outcome = await runOnce(
     { ...simulation, onStep },

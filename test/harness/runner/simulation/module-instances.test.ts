@@ -209,7 +209,7 @@ it('warns about a violation that only sharing causes, and does not report it', a
 });
 
 it('an invariant does not repeat side effects that the nodes read back', async () => {
-  let writes = 0; // Stands for a file, which each node empties when it starts.
+  let writes = 0; // Stands for a global variable, which each node resets when it starts.
   const program = load(() => ({
     context: () => ({ writes: (writes = 0) }),
     actions: () => {

@@ -1,0 +1,123 @@
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterAll, afterEach, expect, it, jest } from '@jest/globals';
+import fc from 'fast-check';
+import { simulate } from 'maelstate/testing';
+import { PrivateFiles } from '../../../../src/harness/runner/simulation/private-files.ts';
+import { runs } from '../../../support/runs.ts';
+
+const root = fs.mkdtempSync(join(tmpdir(), 'private-files-'));
+afterAll(() => fs.rmSync(root, { recursive: true }));
+afterEach(() => void jest.restoreAllMocks());
+
+function createDirectory(): string {
+  const directory = fs.mkdtempSync(join(root, 'case-'));
+  fs.mkdirSync(join(directory, 'old'));
+  for (const name of ['a', 'old/a']) fs.writeFileSync(join(directory, name), name);
+  return directory;
+}
+
+const read = (path: string) => fs.readFileSync(path, 'utf8');
+const operations: Record<string, (path: string, other: string) => unknown> = {
+  read,
+  exists: (path) => fs.existsSync(path),
+  append: (path) => fs.appendFileSync(pathToFileURL(path), '+'),
+  create: (path) => fs.writeFileSync(path, 'new', { flag: 'wx' }),
+  open: (path) => fs.closeSync(fs.openSync(path, 'w')),
+  rename: (path, other) => fs.renameSync(path, other),
+  unlink: (path) => fs.unlinkSync(path),
+  mkdir: (path) => void fs.mkdirSync(path, { recursive: true }),
+  remove: (path) => fs.rmSync(path, { recursive: true }),
+};
+
+it('private files behave like real files, and leave the real files unchanged', () => {
+  const name = fc.constantFrom('a', 'b', 'old', 'old/a', 'old/b', 'new', 'new/a');
+  const step = fc.tuple(fc.constantFrom(...Object.keys(operations)), name, name);
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 12 }), (steps) => {
+      const perform = (directory: string) =>
+        steps.map(([operation, path, other]) => {
+          try {
+            return operations[operation]!(join(directory, path), join(directory, other));
+          } catch {
+            return 'error';
+          }
+        });
+      const directory = createDirectory();
+      const files = new PrivateFiles();
+      const results = files.run(() => perform(directory));
+      files.close();
+      expect(results).toEqual(perform(createDirectory()));
+      expect(fs.readdirSync(directory, { recursive: true })).toHaveLength(3);
+      for (const file of ['a', 'old/a']) expect(read(join(directory, file))).toBe(file);
+    }),
+    { numRuns: runs(50, 300) },
+  );
+});
+
+it('a write after the private files were closed leaves no file', async () => {
+  const mkdtemp = jest.spyOn(fs, 'mkdtempSync');
+  const path = join(root, 'late');
+  const files = new PrivateFiles();
+  const late = files.run(() => fs.promises.stat(root).then(() => fs.writeFileSync(path, '')));
+  files.close();
+  await late;
+  expect([path, String(mkdtemp.mock.results[0]!.value)].filter(fs.existsSync)).toEqual([]);
+});
+
+/** Simulates an echo node with an invariant. `code` defines `onEcho`. */
+function simulateFile(code: string) {
+  const file = join(createDirectory(), 'node.ts');
+  fs.writeFileSync(
+    file,
+    `import fs from 'node:fs';
+import { defineProtocol, Json, reply, request } from 'maelstate';
+import { setup } from 'xstate';
+${code}
+export const view = { node: () => ({}), invariant: () => undefined };
+export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }) }) }).createMachine({
+  context: ({ input }) => input,
+  on: { echo: { actions: [onEcho, reply(({ event }) => ({ echo: event.body.echo }))] } },
+});`,
+  );
+  return simulate({
+    node: pathToFileURL(file),
+    workload: 'echo',
+    nodeCount: 4,
+    timeLimit: 1,
+    rate: 10,
+    seed: 1,
+  });
+}
+
+it("simulate() with an invariant writes each line once, and keeps a test's spies working", async () => {
+  for (const name of ['first', 'after restoring the spies']) {
+    const log = join(root, name);
+    const append = jest.spyOn(fs, 'appendFileSync');
+    const mkdtemp = jest.spyOn(fs, 'mkdtempSync');
+    // The trial runs have only three nodes.
+    const { valid } = await simulateFile(`const onEcho = ({ context, event }) =>
+      context.nodeIds.length > 3 && fs.appendFileSync(${JSON.stringify(log)}, JSON.stringify(event) + ';');`);
+    fs.appendFileSync(log, 'own');
+    expect(fs.appendFileSync).toHaveBeenLastCalledWith(log, 'own');
+    const lines = read(log).split(';');
+    expect([valid, lines.length > 1, lines.at(-1)]).toEqual([true, true, 'own']);
+    expect(lines).toEqual([...new Set(lines)]);
+    const directories = mkdtemp.mock.results.map(({ value }) => String(value));
+    expect(directories.filter((path) => !path.startsWith(root)).map(fs.existsSync)).toEqual([
+      false,
+    ]);
+    for (const spy of [append, mkdtemp]) spy.mockRestore();
+    expect(jest.isMockFunction(fs.appendFileSync)).toBe(false);
+  }
+});
+
+it('simulate() quotes the error of a module whose lock file prevents a second load', async () => {
+  const lock = JSON.stringify(join(root, 'lock'));
+  const { logs } = await simulateFile(`fs.mkdirSync(${lock}); const onEcho = () => {};`);
+  expect([...new Set(logs.map(({ text }) => text))]).toEqual([
+    expect.stringMatching(/share its variables, because .*EEXIST/),
+  ]);
+});
