@@ -9,14 +9,18 @@ import { runTrials } from '../runner/simulation/trial-runs.ts';
 /**
  * Runs many simulations of one program. Loading its module for every node would be slow, and would
  * pile up the module's effects, such as open files. The nodes therefore share one instance until
- * that makes a difference. To find out, runs 1, 2, 4, 8, and so on, and all failing runs, are
- * repeated with isolated nodes.
+ * that makes a difference. To find out, runs 1, 2, 4, 8, and so on, are repeated with isolated
+ * nodes, and so are the failures that `confirms` selects.
  */
 export class SimulationSeries {
   /** Whether sharing has made a difference. If so, the earlier passing runs prove nothing. */
   needsIsolation = false;
   /** The number of earlier runs, which can include those of other threads. */
   runCount = 0;
+  /** With `each kind`, a failure is repeated only if it has the lowest seed of its kind so far. */
+  confirms: 'each failure' | 'each kind' = 'each failure';
+  /** The lowest seed that gave each kind of result with isolated nodes. */
+  readonly #confirmedSeeds = new Map<string, number>();
 
   async run(
     simulation: Omit<Simulation, 'journals' | 'inspect'>,
@@ -32,15 +36,27 @@ export class SimulationSeries {
     const shared = await runOnce(withChecksum(sharedSum), { modules: 'shared' }).catch(
       () => undefined,
     );
-    if (shared && !isSample && !isFailure(shared.results)) return shared;
+    const { seed } = simulation.options;
+    const needsConfirmation = (results: Results) =>
+      isFailure(results) && (this.confirms === 'each failure' || this.#isLowestSeed(seed, results));
+    if (shared && !isSample && !needsConfirmation(shared.results)) return shared;
 
     const isolatedSum = new MessageChecksum();
     const isolated = await runSimulation(withChecksum(isolatedSum));
     this.needsIsolation =
       !shared || summarize(shared, sharedSum) !== summarize(isolated, isolatedSum);
+    if (this.#isLowestSeed(seed, isolated.results))
+      this.#confirmedSeeds.set(getKind(isolated.results), seed);
     return isolated;
   }
+
+  #isLowestSeed(seed: number, results: Results): boolean {
+    return seed < (this.#confirmedSeeds.get(getKind(results)) ?? Infinity);
+  }
 }
+
+const getKind = (results: Results) =>
+  [results['strictly-valid?'], ...new Set(results.findings.map(({ type }) => type))].join();
 
 const summarize = ({ results }: SimulationOutcome, { value }: MessageChecksum) =>
   JSON.stringify([results['strictly-valid?'], results.net, value]);

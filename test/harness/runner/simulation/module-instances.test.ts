@@ -3,6 +3,8 @@ import { describe, expect, it } from '@jest/globals';
 import { assign, emit, fromCallback, fromPromise, setup, spawnChild } from 'xstate';
 import { z } from 'zod';
 import { shareProtocol } from '../../../../src/harness/cluster/simulated-node/share-protocol.ts';
+import { Budget } from '../../../../src/harness/fuzzer/budget.ts';
+import { shrink } from '../../../../src/harness/fuzzer/shrink.ts';
 import { SimulationSeries } from '../../../../src/harness/fuzzer/simulation-series.ts';
 import { runSimulation } from '../../../../src/harness/runner/simulate.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
@@ -135,6 +137,26 @@ describe('a series of simulations', () => {
     loads = 0;
     await series.run({ options, program });
     expect([series.needsIsolation, loads]).toEqual([false, 0]);
+  });
+
+  it.each([
+    ['each failure', [5, 6, 2, 3]],
+    ['each kind', [5, 2]],
+  ] as const)('that confirms %s isolates the seeds %j', async (confirms, expected) => {
+    let loads = 0;
+    const program = load(() => {
+      loads++;
+      return { actions: () => JSON.parse('invalid') };
+    });
+    // Runs 9 to 15 are not samples.
+    const series = Object.assign(new SimulationSeries(), { confirms, runCount: 8 });
+    const isolatedSeeds = [];
+    for (const seed of [5, 6, 2, 3]) {
+      loads = 0;
+      await series.run({ options: { ...options, seed }, program });
+      if (loads > 0) isolatedSeeds.push(seed);
+    }
+    expect(isolatedSeeds).toEqual(expected);
   });
 
   it('stops sharing if a module variable changes only the messages between nodes', async () => {
@@ -408,4 +430,26 @@ describe("an invariant that can't see the nodes' variables", () => {
     const [verdict, ...logs] = await getVerdictAndLogs(program);
     expect([verdict, ...logs.filter((text) => /invariant/.test(String(text)))]).toEqual(expected);
   });
+});
+
+it('shrinking starts over if its result fails only in a shared module', async () => {
+  const create = (): NodeProgram => {
+    let starts = 0;
+    const count = ({ context }: any) => {
+      if (++context.requests === 5 || starts > 5) throw new Error('too many');
+    };
+    const machine = setup({ schemas }).createMachine({
+      context: () => ({ requests: 0, start: ++starts }),
+      on: { ...on, echo: { actions: [count, on.echo.actions] } },
+    } as never);
+    return { ...toNodeDefinition(machine)!.create({}), another: create };
+  };
+  const sizes: number[] = [];
+  const result = await shrink(
+    { options: { ...options, nodeCount: 1 }, program: create() },
+    new Budget({ runs: 1000, seconds: 60 }),
+    ({ operations }) => sizes.push(operations!.length),
+  );
+  expect(Math.min(...sizes)).toBeLessThan(5);
+  expect(result.options.operations).toHaveLength(5);
 });
