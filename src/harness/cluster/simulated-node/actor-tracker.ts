@@ -50,6 +50,10 @@ export class ActorTracker {
     });
   }
 
+  get count(): number {
+    return this.#running.size;
+  }
+
   /** The running actors. Actors in a `children` tree come first, so that start order is ignored. */
   get actors(): AnyActorRef[] {
     const actors = new Set<AnyActorRef>();

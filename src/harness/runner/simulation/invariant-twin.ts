@@ -72,7 +72,7 @@ async function runInLockstep(
   files: PrivateFiles,
   isSharingHarmless: boolean,
 ): Promise<SimulationOutcome> {
-  const { options } = simulation;
+  const { options, isTrial } = simulation;
   /** Why the twin ended early. */
   let failure: string | undefined;
   const program = files.run(() => loadInstance(simulation, (reason) => (failure = reason)));
@@ -85,7 +85,7 @@ async function runInLockstep(
     (check) => isSharingHarmless && judge(program, check) !== judge(simulation.program, check),
   );
   const twin = files.run(() =>
-    startRun({ options, program }, { modules: 'shared', reviewCheck: checks.record }),
+    startRun({ options, program, isTrial }, { modules: 'shared', reviewCheck: checks.record }),
   );
   const onStep = async (running: RunningSimulation) => {
     await simulation.onStep?.(running);

@@ -47,7 +47,7 @@ export class RunawayGuard implements Journal {
     if (this.#eventsThisInstant !== MAX_EVENTS_PER_INSTANT + 1) return;
     this.#stop(
       `Simulated time is stuck at ${this.#formatNow()}: more than ${MAX_EVENTS_PER_INSTANT} timers and messages were due at the same instant. ` +
-        'Check for a 0 ms timer that restarts itself, or a request that is retried without a delay.',
+        'Check for nodes that forward messages in a loop, a 0 ms timer that restarts itself, or a request that is retried without a delay.',
     );
   }
 

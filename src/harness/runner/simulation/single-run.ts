@@ -24,6 +24,7 @@ import {
   type TestOptions,
 } from '../test-options.ts';
 import { type TestOutcome, type TestProgress, TestRun } from '../test-run.ts';
+import { FloodGuard } from './flood-guard.ts';
 import { withImmediateReads } from './immediate-reads.ts';
 import { RunawayGuard } from './runaway-guard.ts';
 
@@ -32,6 +33,8 @@ export interface Simulation {
   options: TestOptions;
   /** The program that every node runs. */
   program: NodeProgram;
+  /** Whether the run is one of the short trials before a test. */
+  isTrial?: boolean | undefined;
   journals?: readonly Journal[];
   /** Called with each line that a node logs. */
   onLog?: ((node: EndpointId, text: string, level?: Level) => void) | undefined;
@@ -66,6 +69,8 @@ export interface RunningSimulation {
 /** The outcome of a simulated test. */
 export interface SimulationOutcome extends TestOutcome {
   simulatedSeconds: number;
+  /** Set if the run was stopped because its nodes multiplied a request in a loop. */
+  isFlooded?: true;
 }
 
 /** A run that its caller advances. */
@@ -97,7 +102,7 @@ export async function runOnce(simulation: Simulation, mode: HostMode): Promise<S
 
 /** Starts a simulation without advancing it. Ignores `onStep`. */
 export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun {
-  const { options, program, journals = [], onLog, inspect } = simulation;
+  const { options, program, journals = [], onLog, inspect, isTrial = false } = simulation;
   enableAsyncSandboxes();
   const clock = new SimulatedClock();
   const random = createRandomSources(options.seed);
@@ -123,10 +128,19 @@ export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun
     inspect:
       inspect && ((node, nodes) => inspect(node.id, nodes, now, (read) => node.observe(read))),
   });
-  const guard = new RunawayGuard(clock, options.maxMessages, (reason) => test.interrupt(reason));
+  const stop = (reason: string) => test.interrupt(reason);
+  const { maxMessages } = options;
+  const guard = new RunawayGuard(clock, maxMessages, stop);
+  const floodGuard = new FloodGuard({ maxMessages, isTrial, countActors: host.countActors, stop });
   let outcome: TestOutcome | undefined;
   let failure: unknown;
-  const environment = { clock, host, disks, wallClocks, journals: [guard, ...journals] };
+  const environment = {
+    clock,
+    host,
+    disks,
+    wallClocks,
+    journals: [guard, floodGuard, ...journals],
+  };
   const test = new TestRun(
     options,
     environment,
@@ -148,7 +162,13 @@ export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun
   };
   const getOutcome = (): SimulationOutcome | undefined => {
     if (failure) throw failure;
-    return outcome && { ...outcome, simulatedSeconds: now() / 1000 };
+    return (
+      outcome && {
+        ...outcome,
+        simulatedSeconds: now() / 1000,
+        ...(floodGuard.hasStopped && { isFlooded: true }),
+      }
+    );
   };
   const step = () => {
     if (!clock.step())

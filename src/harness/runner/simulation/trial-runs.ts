@@ -71,6 +71,7 @@ async function runTrial(
   const events: string[] = [];
   const trial: Simulation = {
     program,
+    isTrial: true,
     options: { ...rest, nodeCount: Math.min(nodeCount, TRIAL_NODES), schedule },
     journals: [{ add: (event) => events.push(JSON.stringify(event)) }],
     onStep(running) {
