@@ -7,6 +7,8 @@ import {
   readBuiltNodeSourceFiles,
   readBuiltNodeSourcePath,
 } from '../../bundler/node-file.ts';
+import { bundleNode } from '../../bundler/rolldown/bundle-node.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
 import { commandLine } from '../terminal/command-name.ts';
 
 /** The source of a program, and the command that builds it. */
@@ -68,6 +70,22 @@ export function findProgramSource(bin: string): ProgramSource | undefined {
     }
   }
   return undefined;
+}
+
+/**
+ * Lists the user's files that the module of a node imports, without running them. Returns no files
+ * for other programs, and `undefined` if the module can't be bundled.
+ */
+export async function listImportedFiles(bin: string): Promise<string[] | undefined> {
+  try {
+    const module = classifyNodeFile(bin) === 'module' ? bin : readBuiltNodeSourcePath(bin);
+    if (module === undefined || !existsSync(module)) return [];
+    const { sourceFiles = [] } = await bundleNode(resolve(module), 'node', 'debug');
+    return sourceFiles.map((file) => resolve(dirname(module), file));
+  } catch (error) {
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
 }
 
 /** Yields the source files under a directory, recursively. */

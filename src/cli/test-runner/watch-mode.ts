@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
+import { setMaxListeners } from 'node:events';
 import { existsSync } from 'node:fs';
 import { watch } from 'node:fs/promises';
-import { dirname, extname } from 'node:path';
+import { basename, dirname, extname, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { UsageError } from '../../node/wire/usage-error.ts';
@@ -17,11 +18,22 @@ import { stdoutScreen } from '../terminal/screen.ts';
 import type { NodeCommand } from '../options/format-command.ts';
 import { type PerformedTest, performTest } from './perform-test.ts';
 import { prepareTest } from './prepare-test.ts';
-import { isSource, findProgramSource, walkSourceFiles } from './program-source.ts';
+import {
+  isSource,
+  findProgramSource,
+  listImportedFiles,
+  walkSourceFiles,
+} from './program-source.ts';
 import type { TestDisplayOptions } from './display-options.ts';
 
 /** Debounce delay, because editors write a file in several steps. */
 const DEBOUNCE_MS = 100;
+
+interface WatchedFiles {
+  folders: Iterable<string>;
+  /** Selects files in those directories by their absolute paths. */
+  includes(path: string): boolean;
+}
 
 interface RepeatedTest {
   options: TestOptions;
@@ -43,24 +55,45 @@ export async function runInWatchMode(
   const source = findProgramSource(file);
   const build = customBuild ?? source?.build;
   const isBuilt = build !== undefined;
-  const perform = async () => {
-    if (isBuilt) await runBuild(build);
-    return performTest(await prepareTest(options, node, isSimulated), watching);
+  const hasSameExtension = (path: string) => extname(path) === extname(file);
+  const getSources = (): WatchedFiles =>
+    isBuilt
+      ? {
+          folders: listSourceDirectories(source?.folder ?? '.', source?.files),
+          // A build may write scripts, so ignore files with the output's extension.
+          includes: (path) => isSource(basename(path)) && !hasSameExtension(path),
+        }
+      : { folders: [dirname(file)], includes: hasSameExtension };
+  let lastImports: string[] = [];
+  const getImports = async (): Promise<WatchedFiles> => {
+    const imports = await listImportedFiles(file);
+    lastImports = imports ?? lastImports;
+    if (imports)
+      return { folders: imports.map(dirname), includes: (path) => imports.includes(path) };
+    // Bundling failed, and the fix can be in a file that was never imported before.
+    return {
+      folders: listSourceDirectories(source?.folder ?? dirname(file), lastImports),
+      includes: (path) => isSource(path) || extname(path) === '.json',
+    };
   };
   await runInterruptibly(async (signal) => {
     while (!signal.aborted) {
+      const round = new AbortController();
+      const end = AbortSignal.any([signal, round.signal]);
       // Watch from now on: the source may change during the test.
-      const hasSameExtension = (name: string) => extname(name) === extname(file);
-      // A build may write scripts, so ignore files with the output's extension.
-      const change = isBuilt
-        ? waitForChange(
-            listSourceDirectories(source?.folder ?? '.', source?.files),
-            signal,
-            (name) => isSource(name) && !hasSameExtension(name),
-          )
-        : waitForChange([dirname(file)], signal, hasSameExtension);
+      const changes = watchFiles(getSources(), end);
+      const perform = async () => {
+        try {
+          if (isBuilt) await runBuild(build);
+        } finally {
+          // A build may generate imported files, so watch them only after it.
+          changes.push(...watchFiles(await getImports(), end));
+        }
+        return performTest(await prepareTest(options, node, isSimulated), watching);
+      };
       print(await runAndSummarize(perform, watching.challenge));
-      await change;
+      await Promise.race(changes);
+      round.abort();
     }
   });
   return 0;
@@ -80,26 +113,18 @@ async function runBuild(command: string): Promise<void> {
   }
 }
 
-/** Resolves once one of these files changes, or the signal aborts. */
-async function waitForChange(
-  folders: Iterable<string>,
-  signal: AbortSignal,
-  isWatched: (name: string) => boolean,
-): Promise<void> {
-  const found = new AbortController();
-  const end = AbortSignal.any([signal, found.signal]);
-  const watchDirectory = async (folder: string) => {
-    for await (const { filename } of watch(folder, { signal: end })) {
-      if (isWatched(filename ?? '')) return await pause(DEBOUNCE_MS);
+/** Returns a promise for each directory, which resolves once a file changes or the signal aborts. */
+function watchFiles({ folders, includes }: WatchedFiles, signal: AbortSignal): Promise<void>[] {
+  setMaxListeners(0, signal); // Every directory adds an abort listener.
+  return [...new Set(folders)].map(async (folder) => {
+    try {
+      for await (const { filename } of watch(folder, { signal })) {
+        if (filename && includes(resolve(folder, filename))) return await pause(DEBOUNCE_MS);
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
     }
-  };
-  try {
-    await Promise.race([...folders].map(watchDirectory));
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  } finally {
-    found.abort();
-  }
+  });
 }
 
 /** Returns the file that a command such as `python3 node.py` runs. */

@@ -61,3 +61,23 @@ it('maelstate test --watch continues after an imported directory is renamed', as
   child.kill('SIGINT');
   expect(await end).toMatchObject({ status: 0 });
 });
+
+it('maelstate test --watch follows imports, even if they are broken at first', async () => {
+  const file = writeNode('importing');
+  const [helper, settings] = [join(file, '../lib/helper.ts'), join(lab.folder, 'settings.json')];
+  mkdirSync(join(helper, '..'));
+  writeFileSync(helper, 'not TypeScript');
+  writeFileSync(settings, '{}');
+  writeFileSync(file, `import './lib/helper.ts';\n${echo}`);
+  const { child, end } = lab.start(command, 'importing');
+  let text = '';
+  child.stdout?.on('data', (chunk) => (text += chunk));
+  const waitForOutput = (pattern: RegExp) => eventually(async () => expect(text).toMatch(pattern));
+  await waitForOutput(/helper\.ts/);
+  writeFileSync(helper, "import all from '../../settings.json'; if (all.error) throw all.error;");
+  await waitForOutput(/\nVALID /);
+  writeFileSync(settings, '{"error":"changed settings"}');
+  await waitForOutput(/changed settings/);
+  child.kill('SIGINT');
+  expect(await end).toMatchObject({ status: 0 });
+});
