@@ -128,10 +128,17 @@ export function startRun(simulation: Simulation, hostMode: HostMode): SteppedRun
     inspect:
       inspect && ((node, nodes) => inspect(node.id, nodes, now, (read) => node.observe(read))),
   });
-  const stop = (reason: string) => test.interrupt(reason);
   const { maxMessages } = options;
-  const guard = new RunawayGuard(clock, maxMessages, stop);
-  const floodGuard = new FloodGuard({ maxMessages, isTrial, countActors: host.countActors, stop });
+  const guard = new RunawayGuard(clock, maxMessages, (reason) => test.interrupt(reason));
+  const floodGuard = new FloodGuard({
+    maxMessages,
+    isTrial,
+    countActors: host.countActors,
+    stop(reason) {
+      if (!isTrial) host.abandonNodes();
+      test.interrupt(reason);
+    },
+  });
   let outcome: TestOutcome | undefined;
   let failure: unknown;
   const environment = {

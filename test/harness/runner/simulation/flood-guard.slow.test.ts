@@ -18,6 +18,7 @@ const spread = enqueueActions(({ context, enqueue }) => {
   for (const dest of context.nodeIds.filter((id) => id !== context.nodeId))
     enqueue.spawnChild(courier, { input: { dest, body: { type: 'push' } } });
 });
+export const view = { node: ({ context }) => ({ term: context.count }), invariant: () => undefined };
 const count = assign({ count: ({ context }) => context.count + 1 });
 export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }), push: request({}) }) }).createMachine({
   context: ({ input }) => ({ ...input, count: 0 }),
