@@ -1,0 +1,15 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from '@jest/globals';
+import { createLab } from '../../support/processes/lab-process.ts';
+
+const lab = createLab();
+const echo = readFileSync(join(import.meta.dirname, '../../../machines/echo/echo.ts'), 'utf8');
+
+it.each([
+  ['play -o page.html', 0],
+  ['test --simulate --max-messages 9', 2],
+])('maelstate %s exits with %d although the module has an interval', async (command, status) => {
+  writeFileSync(join(lab.folder, 'node.ts'), `${echo}\nsetInterval(() => {}, 1000);`);
+  expect(await lab.run(`${command} -w echo --bin node.ts`.split(' '))).toMatchObject({ status });
+});
