@@ -1,4 +1,4 @@
-/** What the trial runs found out about a program. */
+/** The results of a program's trial runs. */
 export interface TrialResults {
   /** Whether the program comes from a file, so that each node can load its own instance. */
   canReload: boolean;

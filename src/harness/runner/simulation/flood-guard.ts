@@ -55,7 +55,7 @@ export class FloodGuard implements Journal {
   sent(request: NetworkMessage, time: Nanoseconds): void {
     const { src, dest, body } = request;
     const cause = this.#lastReceived.get(src);
-    if (cause?.time !== time || !isForwardOf(body, cause.request.body)) return;
+    if (cause?.time !== time || !isForwarded(body, cause.request.body)) return;
     const senders = this.#forwards.get(cause.request)?.senders ?? [cause.request.src];
     const isLoop = senders.includes(src);
     const text = stringifyExact({ ...body, msg_id: undefined });
@@ -66,7 +66,7 @@ export class FloodGuard implements Journal {
     if (!isLoop || !this.#isFlood(copies)) return;
     this.hasStopped = true;
     this.#options.stop(
-      `Nodes forward requests in a loop: ${src} forwards ${clip(text)} again when it comes back, and ${copies.undelivered} copies are on their way to ${dest}. ` +
+      `Nodes forward requests in a loop: ${src} forwards ${clip(text)} again when it comes back, and ${copies.undelivered} copies are in flight to ${dest}. ` +
         'Forward a value only if it is new to the node. If the traffic is finite, raise --max-messages.',
     );
   }
@@ -89,7 +89,7 @@ export class FloodGuard implements Journal {
 const isRequest = (body: Body) => body.msg_id !== undefined && body.in_reply_to === undefined;
 
 /** Lists of values and node names can change on the way, but a changing number may be a hop limit. */
-const isForwardOf = (body: Body, received: Body) =>
+const isForwarded = (body: Body, received: Body) =>
   isRequest(body) &&
   body.type === received.type &&
   listNumbers(body).join() === listNumbers(received).join();

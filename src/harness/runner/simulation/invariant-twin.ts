@@ -49,7 +49,7 @@ const formatStoppedWarning = (reason: string) =>
 
 const ignore = () => {};
 
-/** Returns whether a program has an invariant other than those of the library's views. */
+/** Returns whether a program has an invariant that doesn't come from the library. */
 export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
   view !== undefined && hasInvariants(view) && !isPureView(validateView(view));
 
