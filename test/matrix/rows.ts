@@ -111,7 +111,7 @@ const cellMeanings = new Map([
   ['Yes', true],
   ['Real', true],
   ['Shared', true],
-  ['Commands only', true],
+  ['From a file', true],
   ['No', false],
   ['Unreliable', false],
 ]);
