@@ -1,3 +1,4 @@
+import { setUnsentRpcListener } from '../../../node/api/rpc/node-system.ts';
 import { listClockFakes, listRandomFakes } from '../../../node/runtime/fakes.ts';
 import { replaceAbortTimeout, replaceTimers } from './timers.ts';
 import { installForNodeCode, patchForNodeCode } from './patch-function.ts';
@@ -15,6 +16,7 @@ export function installGlobalFakes(): void {
   replacePerformanceClock();
   replaceTimers(globalThis);
   replaceAbortTimeout();
+  setUnsentRpcListener(() => getCurrentSandbox()?.onUnsentRpc?.());
 }
 
 function replacePerformanceClock(): void {

@@ -20,6 +20,8 @@ export interface Sandbox {
   log(text: string): void;
   /** Crashes the node with an uncaught error. */
   crash(error: unknown): void;
+  /** Called when node code starts an `rpc` outside the node's machine. */
+  onUnsentRpc?: (() => void) | undefined;
   /**
    * Called when node code starts real asynchronous work. `kind` is the Node.js async resource type.
    */
