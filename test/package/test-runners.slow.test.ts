@@ -1,0 +1,123 @@
+// `simulate()` from the installed package, in each test runner. The command is the oracle.
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from '@jest/globals';
+import { testRunners } from '../../src/cli/commands/nodes/test-runners.ts';
+import { installPackage } from './installed-package.ts';
+
+const folder = installPackage('jest@30.5.2', 'vitest@3', 'vite@7');
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
+const read = (name: string) => readFileSync(join(folder, name), 'utf8');
+function run(command: string) {
+  const { status, stdout, stderr } = spawnSync('sh', ['-c', command], {
+    cwd: folder,
+    encoding: 'utf8',
+    timeout: 100_000,
+  });
+  return { status, output: stdout + stderr };
+}
+
+const createIdNode = (id: string) => `
+  import { defineProtocol, Json, reply, request } from 'maelstate';
+  import { setup } from 'xstate';
+  let next = 0;
+  export default setup({ schemas: defineProtocol({ generate: request({}, { id: Json }) }) }).createMachine({
+    on: { generate: { actions: reply(({ event }) => ({ id: ${id} })) } },
+  });`;
+
+const workloads = {
+  'acked-broadcast': 'broadcast',
+  'awaited-requests': 'g-counter',
+  variable: 'unique-ids',
+};
+const options = {
+  nodeCount: 3,
+  timeLimit: 4,
+  rate: 10,
+  seed: 7,
+  latency: 20,
+  nemesis: ['partition'],
+  nemesisInterval: 1,
+};
+const flags =
+  '--node-count 3 --time-limit 4 --rate 10 --seed 7 --latency 20 --nemesis partition --nemesis-interval 1';
+const expected: unknown[] = [];
+
+beforeAll(() => {
+  write('package.json', '{"type":"module"}');
+  write('variable.ts', createIdNode('next++'));
+  for (const name of ['acked-broadcast', 'awaited-requests', 'shared-counter'])
+    copyFileSync(
+      join(folder, `node_modules/maelstate/machines/how-to/${name}.ts`),
+      join(folder, `${name}.ts`),
+    );
+  for (const [name, workload] of Object.entries(workloads)) {
+    run(`npx maelstate test --simulate -w ${workload} --bin ${name}.ts ${flags}`);
+    const lines = read('store/latest/history.ndjson').trim().split('\n');
+    expected.push({ valid: name !== 'variable', history: lines.map((line) => JSON.parse(line)) });
+  }
+});
+
+it.each(Object.values(testRunners))(
+  "$name gets the command's history for a file",
+  ({ name, module, command }) => {
+    write(
+      `${name}.test.ts`,
+      `import { writeFileSync } from 'node:fs';
+     import { it } from '${module}';
+     import { simulate } from 'maelstate/testing';
+     it('simulates', async () => {
+       const outcomes = [];
+       for (const [name, workload] of ${JSON.stringify(Object.entries(workloads))}) {
+         const node = new URL(name + '.ts', import.meta.url);
+         const { valid, history } = await simulate({ node, workload, ...${JSON.stringify(options)} });
+         outcomes.push({ valid, history });
+       }
+       writeFileSync('${name}.json', JSON.stringify(outcomes));
+     }, 90_000);`,
+    );
+    expect(run(`${command} ${name}.test.ts`)).toEqual({ status: 0, output: expect.any(String) });
+    expect(JSON.parse(read(`${name}.json`))).toEqual(expected);
+  },
+);
+
+it("XState's development build reports only the user's events to stopped actors", () => {
+  write(
+    'warnings.test.ts',
+    `import { expect, it, vi } from 'vitest';
+     import { simulate } from 'maelstate/testing';
+     import { createActor, createMachine } from 'xstate';
+     import awaited from './awaited-requests.ts';
+     import counter from './shared-counter.ts';
+     it('has no warnings', async () => {
+       const warn = vi.spyOn(console, 'warn');
+       for (const node of [counter, awaited])
+         for (const latency of [0, 50])
+           await simulate({ node, workload: 'g-counter', nodeCount: 3, latency, nemesis: ['kill'] });
+       createActor(createMachine({})).start().stop().send({ type: 'late' });
+       expect(warn.mock.calls).toEqual([[expect.stringContaining('"late" was sent to stopped actor')]]);
+     }, 90_000);`,
+  );
+  expect(run('npx vitest run warnings.test.ts')).toEqual({
+    status: 0,
+    output: expect.stringContaining('1 passed'),
+  });
+});
+
+it('explore generates a test that fails for a bug in a module variable, and passes after the fix', () => {
+  write('ids.ts', createIdNode('next++'));
+  const { output } = run(
+    'npx maelstate explore -w unique-ids --bin ids.ts --runs 1 --time-limit 3',
+  );
+  expect(output).toContain('is a regression test');
+  write('ids.test.ts', read('store/wrong.test.ts'));
+  expect(run('npx vitest run ids.test.ts')).toEqual({
+    status: 1,
+    output: expect.stringContaining('INVALID'),
+  });
+  write('ids.ts', createIdNode('[event.dest, next++]'));
+  expect(run('npx vitest run ids.test.ts')).toMatchObject({ status: 0 });
+});
