@@ -4,6 +4,7 @@ import type { AvailabilityGoal } from '../checkers/operation-counter.ts';
 import { TestChecker } from '../checkers/test-checker.ts';
 import type { Settings } from '../workloads/generators/settings.ts';
 import type { Workload } from '../workloads/workload.ts';
+import { isFromUnfinishedRun } from './find-history.ts';
 import { isJepsenHistory, readHistory } from './read-lines.ts';
 
 /**
@@ -20,7 +21,8 @@ export function checkHistory(
 ): Results {
   const checker = new TestChecker(workload.createChecker(settings), goal, nodes);
   for (const _event of readHistory(file, workload, checker.add));
-  const missing = isJepsenHistory(file) ? undefined : checker.describeTruncation(workload);
+  const isComplete = isJepsenHistory(file) && !isFromUnfinishedRun(file);
+  const missing = isComplete ? undefined : checker.describeTruncation(workload);
   return checker.conclude(
     {},
     missing === undefined ? undefined : createUnknownFinding('stopped', missing),

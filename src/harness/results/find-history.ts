@@ -47,6 +47,12 @@ export function findHistory(path: string): FoundHistory {
   return { file, ...readMaelstromOptions(runDirectory) };
 }
 
+/** Returns whether a file is the history of a maelstate run that ended early or is still running. */
+export function isFromUnfinishedRun(file: string): boolean {
+  const run = HISTORY_FILE_NAMES.includes(basename(file)) ? readRunFile(dirname(file)) : undefined;
+  return run !== undefined && !('end' in run && run.end === 'completed');
+}
+
 /** Reads the options that Maelstrom logs when it starts a test, such as `:consistency-models (:read-committed)`. */
 function readMaelstromOptions(runDirectory: string): Omit<FoundHistory, 'file'> {
   const logFile = join(runDirectory, 'jepsen.log');
