@@ -1,3 +1,4 @@
+import { toPrintableText } from '../results/summary/format-rows.ts';
 import type { Finding } from '../checkers/finding.ts';
 import type { Results, Verdict } from '../checkers/checker.ts';
 import type { PerformanceTarget, Challenge } from './challenges.ts';
@@ -46,7 +47,7 @@ export function assessChallenge(
     ...disconnections,
     ...(verdicts.length > 0 ? [] : stallReasons), // The verdict's reason already explains the failure.
     ...targetResults.flatMap((figure) => figure.missed ?? []),
-  ];
+  ].map(toPrintableText);
   const passed = tests.length > 0 && missed.length === 0;
   const strictFailure = findings.find(
     ({ strict, maelstrom }) => maelstrom === true && strict === false,
@@ -57,7 +58,7 @@ export function assessChallenge(
       ...targetResults.flatMap((figure) => figure.reached ?? []),
       ...(passed && strictFailure
         ? [
-            `Warning: the challenge passed, but --strict would fail on this finding: ${strictFailure.problem}`,
+            `Warning: the challenge passed, but --strict would fail on this finding: ${toPrintableText(strictFailure.problem)}`,
           ]
         : []),
     ],

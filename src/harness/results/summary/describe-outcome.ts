@@ -14,7 +14,7 @@ import {
 } from './describe-findings.ts';
 import { buildFaultRows, buildStatisticsRows } from './statistics-rows.ts';
 import { formatCountedNoun } from '../../utils/format.ts';
-import { type Row, formatSummaryRows } from './format-rows.ts';
+import { type Row, formatSummaryRows, toPrintableText } from './format-rows.ts';
 import { plainScreen, type Screen } from './screen.ts';
 
 /** The maximum number of faults in the short summary. */
@@ -85,7 +85,7 @@ export function describeOutcome(
   };
   const outcomeRows = buildOutcomeRows(outcome, options, view).map(omitCause);
   const rows = formatSummaryRows([...outcomeRows, ...more], screen);
-  return `${formatVerdictHeadline(verdict['valid?'], describeTestOptions(options), screen)}\n${text}\n\n${rows}`;
+  return `${formatVerdictHeadline(verdict['valid?'], describeTestOptions(options), screen)}\n${toPrintableText(text)}\n\n${rows}`;
 }
 
 function describeTestOptions(options: TestOptions): string {

@@ -1,5 +1,6 @@
 import { formatValidity, type Validity } from '../../checkers/finding.ts';
 import type { Verdict } from '../../checkers/checker.ts';
+import { toPrintableText } from './format-rows.ts';
 import { plainScreen, type Screen } from './screen.ts';
 
 /** Formats the first line of a summary: the verdict badge and a description of the test. */
@@ -26,5 +27,5 @@ export function formatClosingLine(
   if (valid === true) return screen.paint('good', 'Everything looks good! ヽ(‘ー`)ノ');
   if (valid === false) return screen.paint('bad', 'Analysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻');
   const [firstSentence = ''] = (reason ?? 'the history is inconclusive').split(/\.(?:\s|$)/);
-  return screen.paint('doubt', `No verdict: ${firstSentence}. ಠ~ಠ`);
+  return screen.paint('doubt', `No verdict: ${toPrintableText(firstSentence)}. ಠ~ಠ`);
 }

@@ -1,3 +1,4 @@
+import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
 import { plainScreen, type Screen } from './screen.ts';
 
 /**
@@ -29,6 +30,11 @@ export function formatSummaryRows(rows: readonly Row[], screen: Screen = plainSc
     .join('\n');
 }
 
+/** Escapes control characters in text that quotes a node, but keeps its lines and indentation. */
+export function toPrintableText(text: string): string {
+  return escapeControlCharacters(text.replaceAll(/\r(?=\n|$)/g, '').replaceAll('\t', '    '), '\n');
+}
+
 function isProblem(kind: Row[2]): boolean {
   return kind === 'bad' || kind === 'doubt';
 }
@@ -37,12 +43,12 @@ function formatRow([name, text, kind]: Row, nameWidth: number, screen: Screen): 
   const indent = ' '.repeat(nameWidth) + GAP;
   const { width = 0 } = screen;
   const shouldWrap = width >= MIN_WRAP_WIDTH && kind !== 'copy';
-  const lines = text
+  const lines = toPrintableText(text)
     .split('\n')
     .flatMap((line) => (shouldWrap ? wrap(line, width - indent.length) : [line]));
   const tone = kind === 'copy' ? undefined : kind;
   const paint = (line: string) => (tone ? screen.paint(tone, line) : line);
-  const first = screen.paint(tone ?? 'name', name.padStart(nameWidth)) + GAP;
+  const first = screen.paint(tone ?? 'name', toPrintableText(name).padStart(nameWidth)) + GAP;
   return lines.map((line, index) => (index === 0 ? first : indent) + paint(line)).join('\n');
 }
 
