@@ -3,6 +3,7 @@ import {
   type TestOptions,
   resolveTestWorkload,
 } from '../../runner/test-options.ts';
+import { ERRORS_LABEL } from '../../runner/monitors/error-counter.ts';
 import type { TestOutcome } from '../../runner/test-run.ts';
 import { formatVerdictHeadline } from './describe-verdict.ts';
 import {
@@ -36,7 +37,8 @@ interface SummaryOptions {
 }
 
 /**
- * Returns the rows of a test summary. Statistics are omitted if a node failure aborted the test.
+ * Returns the rows of a test summary. If a node failure aborted the test, the only statistics are
+ * the error replies.
  */
 export function buildOutcomeRows(
   {
@@ -53,6 +55,7 @@ export function buildOutcomeRows(
     `${pace?.toFixed(1)} ${resolveTestWorkload(options).noun}s per second`,
   ];
   const faults = resolveFaultSchedule(options).filter(({ from }) => from < loadSeconds);
+  const errorRows = results.summary?.filter(([label]) => label === ERRORS_LABEL) ?? [];
   return [
     ...(isShort ? buildShortFindingRows : buildFindingRows)(
       results,
@@ -60,7 +63,7 @@ export function buildOutcomeRows(
       isStrict,
     ),
     ...causes,
-    ...(end === 'failed' ? [] : buildStatisticsRows(results)),
+    ...(end === 'failed' ? errorRows : buildStatisticsRows(results)),
     ...(end === 'failed' || pace === undefined ? [] : [throughputRow]),
     ...buildFaultRows(faults, results.nemesis, isShort ? SHORT_SUMMARY_FAULTS : undefined),
   ];
