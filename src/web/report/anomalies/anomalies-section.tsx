@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { FindingDiagram } from '../../../harness/report/report-data.ts';
+import { getFindingLabel } from '../../../harness/results/summary/finding-labels.ts';
 import { CauseDiagram } from './cause-diagram.tsx';
 import { CycleGraph } from './cycle-graph.tsx';
 import { LostUpdateDiagram } from './lost-update-diagram.tsx';
@@ -80,9 +81,6 @@ function findInitialDiagramIndex(
   );
 }
 
-/** Display labels for finding types whose names in saved results are unclear. */
-const FINDING_LABELS = new Map([['hidden', 'missing on other nodes']]);
-
 /** Shows the name of one finding type, with a button for each of its diagrams. */
 function FindingSelector({
   name,
@@ -98,7 +96,7 @@ function FindingSelector({
   const omittedCount = (diagrams[0]?.count ?? 0) - diagrams.length;
   return (
     <span class="finding">
-      {FINDING_LABELS.get(name) ?? name}
+      {getFindingLabel(name)}
       {diagrams.map((picture) => (
         <button
           key={picture.index}
