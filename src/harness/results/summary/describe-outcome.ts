@@ -81,14 +81,28 @@ export function describeOutcome(
   const { isStrict, more = [], screen = plainScreen } = view;
   const verdict = getRunVerdict(outcome.results, isStrict);
   const { text } = summarizeResults(outcome.results, isStrict);
-  // The summary line already ends with the first cause of its finding.
-  const omitCause = ([name, details, kind]: Row): Row => {
-    const lines = details.split('\n').filter((line) => !text.endsWith(`. ${line}`));
-    return [name, lines.join('\n'), kind];
-  };
-  const outcomeRows = buildOutcomeRows(outcome, options, view).map(omitCause);
+  const outcomeRows = buildOutcomeRows(outcome, options, view).flatMap((row): Row[] => {
+    const [name, details, kind] = row;
+    if (kind === undefined && name !== ERRORS_LABEL) return [row];
+    const lines = details.split('\n').flatMap((line) => omitHeadline(line, text) ?? []);
+    return lines.length > 0 ? [[name, lines.join('\n'), kind]] : [];
+  });
   const rows = formatSummaryRows([...outcomeRows, ...more], screen);
   return `${formatVerdictHeadline(verdict['valid?'], describeTestOptions(options), screen)}\n${toPrintableText(text)}\n\n${rows}`;
+}
+
+/** Returns the part of a line that the headline doesn't already state, if there is one. */
+function omitHeadline(line: string, headline: string): string | undefined {
+  // Compare whole clauses, so that a short line doesn't match by chance.
+  const delimit = (text: string) => `\n${text.replaceAll(/[.:](?:\s|$)/g, '\n').trimEnd()}\n`;
+  if (delimit(headline).includes(delimit(line))) return undefined;
+  if (headline !== '' && line.startsWith(headline))
+    return line.slice(headline.length).replace(/^[.:]? /, '');
+  // A line can end with the same error message as the headline.
+  const message = [...line.matchAll(/: (?=[a-z])/gi)].find(({ index }) =>
+    headline.endsWith(line.slice(index).replace(/\.$/, '')),
+  );
+  return line.slice(0, message?.index);
 }
 
 function describeTestOptions(options: TestOptions): string {
