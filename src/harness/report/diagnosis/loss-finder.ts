@@ -77,6 +77,9 @@ export function createLossFinder(
   const valueMessages = messages.list.filter(
     (message) => message.newValues && nodes.includes(message.src),
   );
+  // In a sample of the messages, the next message is unknown.
+  const isComplete = areAllMessagesRecorded && messages.sampleInterval === 1 && !messages.before;
+  let firstUnsent: number | undefined;
   return (value) => {
     const index = indexByText.get(JSON.stringify(value)) ?? -1;
     const recordedValue = values[index];
@@ -103,8 +106,12 @@ export function createLossFinder(
       stuck,
       carriers,
     };
+    const explainUnsent = () => {
+      firstUnsent ??= index;
+      return isComplete && firstUnsent === index ? describeNextMessages(trace, messages.list) : [];
+    };
     return {
-      why: explainLoss(trace, valueMessages.length > 0 && areAllMessagesRecorded),
+      why: explainLoss(trace, valueMessages.length > 0 && areAllMessagesRecorded, explainUnsent),
       operations: [
         addOperation,
         ...nodesMissingValue.flatMap((node) => lastReadByNode.get(node) ?? []),
@@ -147,8 +154,13 @@ function findSuspectedFaults({ recordedValue, nodes, schedule, carriers }: Value
  *
  * @param canTraceValues Whether values were recognized in messages between nodes. If not, the nodes
  *   may use their own encoding, so the recording cannot prove that a value was never sent.
+ * @param explainUnsent Returns more evidence if no message carried the value to the nodes that lack it.
  */
-function explainLoss(trace: ValueTrace, canTraceValues: boolean): string[] {
+function explainLoss(
+  trace: ValueTrace,
+  canTraceValues: boolean,
+  explainUnsent: () => string[],
+): string[] {
   const { recordedValue, nodes, schedule, carriers } = trace;
   if (recordedValue.isText && !recordedValue.text.startsWith('"')) {
     return [`The value ${recordedValue.text} was returned as the string "${recordedValue.text}"`];
@@ -174,7 +186,40 @@ function explainLoss(trace: ValueTrace, canTraceValues: boolean): string[] {
     );
     return [`${headline}: ${sent}${why ? ` (${why})` : ''}, and no node resent the value`];
   }
-  return [canTraceValues ? `${headline}: no node sent it there` : headline];
+  return [canTraceValues ? `${headline}: no node sent it there` : headline, ...explainUnsent()];
+}
+
+/**
+ * Describes the next message in each direction between a node that had a value and a peer that
+ * never received it. Prefers a pair of nodes that communicated.
+ */
+function describeNextMessages(
+  { recordedValue: { text, invokedAt, delays, node }, nodes }: ValueTrace,
+  messages: readonly RecordedMessage[],
+): string[] {
+  const times = new Map(nodes.map((id, index) => [id, invokedAt + (delays[index] ?? Infinity)]));
+  const getTime = (id: string) => times.get(id) ?? Infinity;
+  const outbound = messages.filter(
+    ({ src, dest }) => getTime(src) < Infinity && times.get(dest) === Infinity,
+  );
+  const sent = outbound.find(({ src, sentAt }) => sentAt >= getTime(src));
+  const { src: holder = nodes[node] as string, dest: peer = nodes[delays.indexOf(null)] } =
+    sent ?? outbound.at(-1) ?? {};
+  const since = getTime(holder);
+  if (since === Infinity) return [];
+  const getArrival = ({ arrivedAt }: RecordedMessage) => arrivedAt[0] ?? -Infinity;
+  const [received] = messages
+    .filter((each) => each.src === peer && each.dest === holder && getArrival(each) >= since)
+    .toSorted((a, b) => getArrival(a) - getArrival(b));
+  return [
+    `After ${holder} got value ${text} at ${formatReportTime(since)}, it ` +
+      (sent
+        ? `next sent ${peer} ${sent.body} at ${formatReportTime(sent.sentAt)}`
+        : `sent nothing to ${peer}`),
+    received
+      ? `${holder} next received ${received.body} from ${peer} at ${formatReportTime(getArrival(received))}`
+      : `${holder} received nothing from ${peer} after ${formatReportTime(since)}`,
+  ];
 }
 
 /** Explains that a node received a value in a message but did not return it in reads. */
