@@ -7,6 +7,7 @@ import { ERRORS_LABEL } from '../../runner/monitors/error-counter.ts';
 import type { TestOutcome } from '../../runner/test-run.ts';
 import { formatVerdictHeadline } from './describe-verdict.ts';
 import {
+  clipSentence,
   createNodeNames,
   buildFindingRows,
   buildShortFindingRows,
@@ -30,8 +31,7 @@ interface SummaryOptions {
   more?: readonly Row[];
   screen?: Screen;
   /**
-   * Whether to abbreviate the summary for a terminal: one finding in full and only the first few
-   * faults.
+   * Whether to abbreviate the summary for a terminal: only the first few findings and faults.
    */
   isShort?: boolean;
 }
@@ -81,10 +81,11 @@ export function describeOutcome(
   const { isStrict, more = [], screen = plainScreen } = view;
   const verdict = getRunVerdict(outcome.results, isStrict);
   const { text } = summarizeResults(outcome.results, isStrict);
-  const outcomeRows = buildOutcomeRows(outcome, options, view).flatMap((row): Row[] => {
+  const outcomeRows = buildOutcomeRows(outcome, options, view).flatMap((row, index): Row[] => {
     const [name, details, kind] = row;
     if (kind === undefined && name !== ERRORS_LABEL) return [row];
     const lines = details.split('\n').flatMap((line) => omitHeadline(line, text) ?? []);
+    if (index === 0 && lines.length === 0) return [[name, 'see above', kind]]; // Keep the label.
     return lines.length > 0 ? [[name, lines.join('\n'), kind]] : [];
   });
   const rows = formatSummaryRows([...outcomeRows, ...more], screen);
@@ -95,14 +96,15 @@ export function describeOutcome(
 function omitHeadline(line: string, headline: string): string | undefined {
   // Compare whole clauses, so that a short line doesn't match by chance.
   const delimit = (text: string) => `\n${text.replaceAll(/[.:](?:\s|$)/g, '\n').trimEnd()}\n`;
-  if (delimit(headline).includes(delimit(line))) return undefined;
-  if (headline !== '' && line.startsWith(headline))
-    return line.slice(headline.length).replace(/^[.:]? /, '');
+  if (delimit(headline).includes(delimit(clipSentence(line)))) return undefined;
+  if (line.startsWith(`${headline}: `)) return line.slice(headline.length + 2);
+  const [clause = ''] = headline.split(/[.:] /);
+  if (line.startsWith(`${clause} at `)) return line.slice(clause.length + 1);
   // A line can end with the same error message as the headline.
   const message = [...line.matchAll(/: (?=[a-z])/gi)].find(({ index }) =>
     headline.endsWith(line.slice(index).replace(/\.$/, '')),
   );
-  return line.slice(0, message?.index);
+  return message ? `${line.slice(0, message.index)}: see above` : line;
 }
 
 function describeTestOptions(options: TestOptions): string {
