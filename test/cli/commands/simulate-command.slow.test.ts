@@ -29,7 +29,9 @@ describe('maelstate test --simulate', () => {
 
   it('prints the simulation speed, the effect of each fault, and the next step', () => {
     const { stdout, status } = first;
-    expect(stdout).toMatch(/simulated {2}[\d.]+ s in [\d.]+ s: \d+ simulated seconds per second/);
+    expect(stdout).toMatch(
+      /simulated {2}[\d.]+ s in [\d.]+ s(: [1-9]\d* simulated seconds per second)?\n/,
+    );
     const effects = getRowText(stdout, 'effects').split(', ');
     expect(effects).toHaveLength(everyFault.split(',').length);
     for (const effect of effects) expect(effect).toMatch(/^[1-9]\d* (message|node)s? [a-z]/);

@@ -99,10 +99,10 @@ const cases: Case[] = [
   ['broadcast', broadcast, 'valid', /^VALID/],
   ['replies_a_set', broadcast, 'invalid', /Object of type set is not JSON serializable/],
   ['reads_nothing', broadcast, 'invalid', /lost {2}/],
-  ['ignores_reads', broadcast, 'invalid', /in the report: no success and nothing read/],
+  ['ignores_reads', broadcast, 'invalid', /no success {2}No read .*\n *nothing read {2}No/],
   ['no_flush', broadcast, 'invalid', /flush/],
   ['no_in_reply_to', broadcast, 'invalid', /in_reply_to is missing/],
-  ['forwards_nothing', broadcast, 'invalid', /apart {2}[^]*in the report: lost/],
+  ['forwards_nothing', broadcast, 'invalid', /no replication {2}[^]*lost {2}\d+ values/],
   ['forwards_nothing', `${broadcast} --node-count 1`, 'valid', /^VALID/],
   ['prints', broadcast, 'invalid', /a line that is not JSON/],
 ];

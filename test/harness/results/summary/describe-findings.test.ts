@@ -83,12 +83,12 @@ describe('the summary rows for findings', () => {
     );
   });
 
-  it('show only the deciding finding and the types of the others in the short form', () => {
+  it('show the deciding finding and a sentence for each other finding in the short form', () => {
     const results = checkSteps(read([1, 1]));
     expect(formatSummaryRows(buildShortFindingRows(results))).toBe(
       [
         '      lost  Values that were acknowledged or read earlier are missing from the last read at client 0: 2',
-        '      also  1 more finding in the report: repeated',
+        '  repeated  Reads returned values more than once: 1. This alone does not fail the test.',
       ].join('\n'),
     );
     // In strict mode, a finding that Maelstrom accepts can decide the verdict.

@@ -1,0 +1,99 @@
+import { describe, expect, it } from '@jest/globals';
+import { assessChallenge } from '../../../../src/harness/challenges/assess.ts';
+import {
+  type Evidence,
+  type Finding,
+  Suspicion,
+  createUnknownFinding,
+} from '../../../../src/harness/checkers/finding.ts';
+import { TestChecker } from '../../../../src/harness/checkers/test-checker.ts';
+import { getRunVerdict } from '../../../../src/harness/results/summary/describe-findings.ts';
+import { describeOutcome } from '../../../../src/harness/results/summary/describe-outcome.ts';
+import { formatClosingLine } from '../../../../src/harness/results/summary/describe-verdict.ts';
+import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
+
+function createFinding(type: string, problem: string, evidence: Evidence = {}, sentence?: string) {
+  const finding = new Suspicion(type, problem);
+  finding.add(evidence, sentence);
+  return finding;
+}
+
+const check = (findings: Finding[]) =>
+  new TestChecker({ conclude: () => ({ findings }) }).conclude();
+
+/** Returns the headline and the rows of an aborted test. */
+function summarize(findings: Finding[], errors?: string): string[] {
+  const results = check(findings);
+  if (errors) results.summary = [['errors', errors]];
+  const outcome = { end: 'failed' as const, failure: null, reason: null, loadBeganAt: 0, results };
+  const text = describeOutcome(outcome, completeOptions({ workload: 'echo' }), { isShort: true });
+  return text.split(/\n+ */).slice(1);
+}
+
+describe('the summary of a test', () => {
+  const invalid = createFinding('not heard', 'Invalid output.', { why: ['Bad dest'] }, 'Bad dest');
+
+  it('puts an invalid message first, and keeps the stack of the crash that follows', () => {
+    const crash = createFinding('broken rule', 'n0 stopped', { why: ['at node.ts:7'] });
+    expect(summarize([crash, invalid])).toEqual([
+      'Bad dest',
+      'invalid message  Invalid output.',
+      'node failure  n0 stopped',
+      'at node.ts:7',
+    ]);
+  });
+
+  it('puts an interruption before an invalid message', () => {
+    const stopped = createUnknownFinding('stopped', 'Interrupted');
+    expect(summarize([stopped, { ...invalid, maelstrom: 'unknown' }])[0]).toBe('Interrupted');
+  });
+
+  it('gives four other findings one line each, and counts the rest', () => {
+    const findings = [...'abcdefg'].map((type) => createFinding(type, 'Wrong.', {}, `${type}\nis`));
+    expect(summarize(findings).slice(3)).toEqual([
+      ...[...'bcde'].map((type) => `${type}  ${type} is`),
+      'also  2 more findings in the report',
+    ]);
+  });
+
+  it.each<[string, Evidence, string | undefined, string[]]>([
+    ['Stopped: Error: x.', {}, undefined, ['t  see above']],
+    ['Stopped: x.\nUse emit.', { why: ['at a.ts'] }, undefined, ['t  at a.ts']],
+    ['Exited.', { why: ['E', 'Error: x'] }, 'Exited: Error: x', ['t  E']],
+    ['Too few.', { failed: 3 }, undefined, ['t  failed 3']],
+    ['Repeated.', { value: 2, node: 'n0' }, 'Repeated: 2', ['t  at n0: 2']],
+    ['Missing.', { value: 2, precededBy: ['Killed'] }, 'Lost: 2', ['t  Missing: 2']],
+  ])('does not repeat the headline for %j', (problem, evidence, sentence, rows) => {
+    const lines = summarize([createFinding('t', problem, evidence, sentence)]);
+    expect(lines.slice(-rows.length)).toEqual(rows);
+  });
+
+  it('shows error replies after a crash, without the text that the headline quotes', () => {
+    const lines = summarize(
+      [createFinding('t', 'Stopped: busy')],
+      '2 failed: busy\n1 failed: full',
+    );
+    expect(lines.slice(-2)).toEqual(['errors  2 failed: see above', '1 failed: full']);
+  });
+
+  it('shows the detailed cause of a value other than the first', () => {
+    const lost = createFinding('lost', 'Missing.', { value: 1, precededBy: ['Killed'] });
+    lost.add({ value: 2, precededBy: ['Not sent', 'Next message'] });
+    expect(summarize([lost]).slice(-2)).toEqual(['Not sent', 'Next message']);
+  });
+
+  it('contains no control character from a node', () => {
+    const codes = Array.from({ length: 0xa0 }, (_, code) => code);
+    for (const code of codes.filter((each) => each < 0x20 || each >= 0x7f)) {
+      const text = `a${String.fromCodePoint(code)}b`;
+      const finding = createFinding('t', `${text}1`, { value: text, why: [`${text}2`] }, text);
+      const results = check([finding]);
+      const output = [
+        ...summarize([finding, { ...finding, sentence: `${text}3` }], `${text}4`),
+        formatClosingLine({ 'valid?': 'unknown', reason: text }),
+        ...assessChallenge({}, [{ results, verdict: getRunVerdict(results) }]).missed,
+      ];
+      expect(output.join('').replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
+    }
+  });
+});
