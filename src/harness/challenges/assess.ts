@@ -1,4 +1,4 @@
-import { toPrintableText } from '../results/summary/format-rows.ts';
+import { toPrintableText } from '../utils/format.ts';
 import type { Finding } from '../checkers/finding.ts';
 import type { Results, Verdict } from '../checkers/checker.ts';
 import type { PerformanceTarget, Challenge } from './challenges.ts';

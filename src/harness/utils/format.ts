@@ -1,3 +1,5 @@
+import { escapeControlCharacters } from '../../node/wire/escape-control-characters.ts';
+
 /** Formats a count with a regular noun: `1 fault`, `2 faults`. */
 export function formatCountedNoun(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
@@ -15,4 +17,9 @@ export function formatWordList(
 /** Formats a count as the subject of a sentence: `All 7 values`, or `The only value` for a count of 1. */
 export function formatAll(count: number, noun: string): string {
   return count === 1 ? `The only ${noun}` : `All ${count} ${noun}s`;
+}
+
+/** Escapes control characters in text that quotes a node, but keeps its lines and indentation. */
+export function toPrintableText(text: string): string {
+  return escapeControlCharacters(text.replaceAll(/\r(?=\n|$)/g, '').replaceAll('\t', '    '), '\n');
 }

@@ -15,8 +15,8 @@ import {
   getRunVerdict,
 } from './describe-findings.ts';
 import { buildFaultRows, buildStatisticsRows } from './statistics-rows.ts';
-import { formatCountedNoun } from '../../utils/format.ts';
-import { type Row, formatSummaryRows, toPrintableText } from './format-rows.ts';
+import { formatCountedNoun, toPrintableText } from '../../utils/format.ts';
+import { type Row, formatSummaryRows } from './format-rows.ts';
 import { plainScreen, type Screen } from './screen.ts';
 
 /** The maximum number of faults in the short summary. */

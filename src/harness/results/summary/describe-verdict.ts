@@ -1,6 +1,6 @@
 import { formatValidity, type Validity } from '../../checkers/finding.ts';
 import type { Verdict } from '../../checkers/checker.ts';
-import { toPrintableText } from './format-rows.ts';
+import { toPrintableText } from '../../utils/format.ts';
 import { plainScreen, type Screen } from './screen.ts';
 
 /** Formats the first line of a summary: the verdict badge and a description of the test. */

@@ -1,4 +1,4 @@
-import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
+import { toPrintableText } from '../../utils/format.ts';
 import { plainScreen, type Screen } from './screen.ts';
 
 /**
@@ -28,11 +28,6 @@ export function formatSummaryRows(rows: readonly Row[], screen: Screen = plainSc
       return (startsSection ? '\n' : '') + formatRow(row, nameWidth, screen);
     })
     .join('\n');
-}
-
-/** Escapes control characters in text that quotes a node, but keeps its lines and indentation. */
-export function toPrintableText(text: string): string {
-  return escapeControlCharacters(text.replaceAll(/\r(?=\n|$)/g, '').replaceAll('\t', '    '), '\n');
 }
 
 function isProblem(kind: Row[2]): boolean {
