@@ -196,7 +196,7 @@ describe('maelstate test with a program that is not a node', () => {
   it('reports an invalid run when the program prints malformed messages', async () => {
     const bin = writeExecutable('echo back', "#!/bin/sh\nexec sed -u 's/src/from/'\n");
     const { status, stdout } = await run(['test', '-w', 'echo', '--bin', bin]);
-    expect(stdout).toMatch(/Node n\d .*\n.*stdout, line 1: .*init/);
+    expect(stdout).toMatch(/Node n\d .*\n\n.*stdout, line 1: .*init/);
     expect(stdout).toMatch(/\n\nAnalysis invalid! .*\n$/);
     expect(status).toBe(1);
   });
