@@ -169,7 +169,7 @@ describe('the sandbox of a simulated node', () => {
       simulate({ node: createFailingNode(failsAfterMs), workload: 'echo', timeLimit: 3 });
     const [failed, healthy, repeated] = await Promise.all([run(1000), run(60_000), run(1000)]);
     expect([failed.valid, healthy.valid]).toEqual([false, true]);
-    expect(failed.summary).toMatch(/Uncaught error: .*unhandled failure\n +at .*\.test\.ts/);
+    expect(failed.summary).toMatch(/Uncaught error: .*unhandled failure\n.*\n.* at .*\.test\.ts/);
     expect(failed.messages.at(-1)?.seconds).toBeCloseTo(1, 0);
     expect(repeated.messages).toEqual(failed.messages);
     await expect(
