@@ -24,20 +24,20 @@ function buildChartContent({ steps }: SumsDiagramData, theme: Theme): ChartConte
     series: [
       {
         label: 'sum of acknowledged adds',
-        colour: theme.ink,
+        color: theme.ink,
         shape: 'line',
         values: steps.map(({ sum }) => sum),
         ...(stepped && { line: { paths: stepped({ align: 1 }) } }),
       },
       {
         label: 'intermediate reads (may be stale)',
-        colour: theme.muted,
+        color: theme.muted,
         shape: 'dot',
         values: selectReads(({ isFinal }) => !isFinal),
       },
       {
         label: 'final reads',
-        colour: theme.bad,
+        color: theme.bad,
         shape: 'cross',
         values: selectReads(({ isFinal }) => isFinal === true),
       },

@@ -11,15 +11,15 @@ export interface CursorReading {
 
 /** Lists the series of a chart and their values at the cursor. */
 export function ChartLegend({
-  courses,
+  series,
   at,
   values,
-}: CursorReading & { courses: readonly ChartSeries[] }) {
+}: CursorReading & { series: readonly ChartSeries[] }) {
   return (
     <ul class="legend">
-      {courses.map(({ label, colour, shape, note }, index) => (
+      {series.map(({ label, color, shape, note }, index) => (
         <li key={label}>
-          <LegendMarker colour={colour} shape={shape} />
+          <LegendMarker color={color} shape={shape} />
           {label}
           {note !== undefined && <span class="muted"> {note}</span>}
           {values[index] && <b> {values[index]}</b>}
@@ -30,20 +30,20 @@ export function ChartLegend({
   );
 }
 
-function LegendMarker({ colour, shape }: Pick<ChartSeries, 'colour' | 'shape'>) {
+function LegendMarker({ color, shape }: Pick<ChartSeries, 'color' | 'shape'>) {
   return (
     <svg class="mark" width="18" height="12" viewBox="0 0 18 12" aria-hidden="true">
-      {shape === 'dot' && <circle cx="9" cy="6" r="3.5" fill={colour} />}
+      {shape === 'dot' && <circle cx="9" cy="6" r="3.5" fill={color} />}
       {shape === 'ring' && (
-        <circle cx="9" cy="6" r="3.5" fill="none" stroke={colour} stroke-width="1.75" />
+        <circle cx="9" cy="6" r="3.5" fill="none" stroke={color} stroke-width="1.75" />
       )}
       {shape === 'cross' && (
-        <path d="M 5.5 2.5 l 7 7 m 0 -7 l -7 7" stroke={colour} stroke-width="2" />
+        <path d="M 5.5 2.5 l 7 7 m 0 -7 l -7 7" stroke={color} stroke-width="2" />
       )}
       {isLineShape(shape) && (
         <path
           d="M 0 6 h 18"
-          stroke={colour}
+          stroke={color}
           stroke-width="2.5"
           stroke-dasharray={DASH_PATTERNS[shape].join(' ')}
         />

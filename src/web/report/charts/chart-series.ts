@@ -16,7 +16,7 @@ export const isLineShape = (shape: SeriesShape): shape is keyof typeof DASH_PATT
 /** A data series in a time chart, drawn as a line or as one marker per value. */
 export interface ChartSeries {
   label: string;
-  colour: string;
+  color: string;
   shape: SeriesShape;
   values: readonly (number | null)[];
   /** Fixed text to show after the label in the legend, such as a count. */

@@ -20,7 +20,7 @@ export function ConvergenceChart({ values }: { values: readonly RecordedValue[] 
       return {
         times,
         series: [
-          { label: 'missing', colour: muted, shape: 'line', note, values: missingCounts, line },
+          { label: 'missing', color: muted, shape: 'line', note, values: missingCounts, line },
         ],
       };
     },

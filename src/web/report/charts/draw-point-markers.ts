@@ -19,9 +19,9 @@ export function drawPointMarkers(chart: uPlot, series: readonly ChartSeries[]): 
   const drawOrder = markerSeries.toSorted(
     (a, b) => Number(a.shape !== 'dot') - Number(b.shape !== 'dot'),
   );
-  for (const { values, colour, shape } of drawOrder) {
-    ctx.fillStyle = colour;
-    ctx.strokeStyle = colour;
+  for (const { values, color, shape } of drawOrder) {
+    ctx.fillStyle = color;
+    ctx.strokeStyle = color;
     ctx.lineWidth = 1.6 * ratio;
     ctx.setLineDash([]);
     ctx.beginPath();

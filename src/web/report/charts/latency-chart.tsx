@@ -85,7 +85,7 @@ function buildChartContent(
       if (count === 0) return [];
       return {
         label: formatOperationLabel(name, outcomeName),
-        colour: getOutcomeColor(theme, kindIndex, outcomeName),
+        color: getOutcomeColor(theme, kindIndex, outcomeName),
         shape: OUTCOME_SHAPES[outcomeName],
         note: String(count),
         values: sorted.map((operation) =>

@@ -17,7 +17,7 @@ export function ThroughputChart() {
         times,
         series: series.map(({ kind, outcome, rates }) => ({
           label: formatOperationLabel(kind, outcome),
-          colour: getOutcomeColor(theme, kinds.indexOf(kind), outcome),
+          color: getOutcomeColor(theme, kinds.indexOf(kind), outcome),
           shape: OUTCOME_SHAPES[outcome],
           values: rates,
         })),

@@ -80,7 +80,7 @@ export function TimeChart({
       padding: [10, RIGHT_MARGIN, 0, 0],
       cursor: { y: false, drag: { x: true, y: false, setScale: false } },
       scales: { x: { time: false, range: [span.from, span.to] }, y: scale },
-      series: [{}, ...series.map((course) => toUplotSeries(course, times.length === 1))],
+      series: [{}, ...series.map((item) => toUplotSeries(item, times.length === 1))],
       axes: [
         {
           ...getAxisStyle(theme),
@@ -135,7 +135,7 @@ export function TimeChart({
   return (
     <figure class="chart">
       <figcaption>{title}</figcaption>
-      <ChartLegend courses={chartContent.series} {...reading} />
+      <ChartLegend series={chartContent.series} {...reading} />
       <div
         ref={containerRef}
         role="img"
@@ -154,10 +154,10 @@ export function TimeChart({
  * Returns the uPlot options for a series. uPlot draws only line series; `drawPointMarkers` draws
  * the others.
  */
-function toUplotSeries({ colour, shape, line }: ChartSeries, isSinglePoint: boolean): uPlot.Series {
+function toUplotSeries({ color, shape, line }: ChartSeries, isSinglePoint: boolean): uPlot.Series {
   if (!isLineShape(shape)) return { paths: () => null, points: { show: false } };
   const dash = DASH_PATTERNS[shape];
-  return { stroke: colour, width: 2, dash, points: { show: isSinglePoint }, ...line };
+  return { stroke: color, width: 2, dash, points: { show: isSinglePoint }, ...line };
 }
 
 function getAxisStyle(theme: Theme): uPlot.Axis {
@@ -217,7 +217,7 @@ function getCursorReading(
   const { idx: index } = cursor;
   const time = times[index ?? -1];
   if (time === undefined || (cursor.left ?? -1) < 0) return NO_READING;
-  const values = series.map((course) => course.values[index as number] ?? null);
+  const values = series.map((item) => item.values[index as number] ?? null);
   const texts = values.map((value) => (value === null ? '' : formatValue(value)));
   return { at: `${time.toFixed(2)} s`, values: texts };
 }

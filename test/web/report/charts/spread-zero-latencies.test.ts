@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { spreadZeroLatencies } from '../../../../src/web/report/charts/spread-zero-latencies.ts';
 
 it('spreadZeroLatencies offsets zero-latency points so that series do not overlap', () => {
-  const series = { label: '', colour: '', shape: 'dot' } as const;
+  const series = { label: '', color: '', shape: 'dot' } as const;
   const rows = spreadZeroLatencies([
     { ...series, values: [0, null, 0.5] },
     { ...series, values: [null, 0.2, null] },
