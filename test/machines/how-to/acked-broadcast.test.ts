@@ -61,7 +61,7 @@ it.each(testCases)('acked-broadcast matches the model after $title', async ({ se
   await node.pass(RETRY_INTERVAL_MS + 1);
   const retries = node.sent.slice(sentBefore).map(({ dest, body }) => `${dest} ${body.message}`);
   expect(retries.toSorted()).toEqual(unacknowledged);
-  expect(Object.keys(node.snapshot.children)).toHaveLength(unacknowledged.length);
+  expect(Object.keys(Object(node.snapshot).children)).toHaveLength(unacknowledged.length);
 });
 
 it('the model of acked-broadcast has 15 states: 5 for value 1 times 3 for value 2', () => {

@@ -30,7 +30,7 @@ function createConfig(work: (self: AnyActorRef) => Promise<unknown>) {
     id: 'caller',
     initial: 'busy',
     states: { busy: { invoke, on: { leave: 'idle' } }, idle: {} },
-  } as never;
+  } as {};
 }
 
 describe.each([

@@ -24,7 +24,7 @@ describe.each([
   /** Simulates a node that runs an action for each request. */
   async function run(action: unknown) {
     const config = { id: 'm', on: { echo: { actions: [action, replyWithEcho] } } };
-    const node = prepare(setup({ schemas }).createMachine(config as never));
+    const node = prepare(setup({ schemas }).createMachine(config as {}));
     const { results, logs } = await simulate({
       node,
       workload: 'echo',
@@ -45,7 +45,7 @@ describe.each([
       id: 'courier',
       initial: 'delivering',
       states: { delivering: { invoke } },
-    } as never);
+    } as {});
     const { problem } = await run(spawnChild(courier));
     expect(problem).toMatch(/"courier" .*in state delivering/);
     expect(problem).not.toMatch(/waiting|reading/);
@@ -59,7 +59,9 @@ describe.each([
 
 describe('the warning about finished children', () => {
   const job = createMachine({ initial: 'done', states: { done: { type: 'final' } } });
-  const cleanup = { 'xstate.done.actor.*': { actions: stopChild(({ event }) => event.actorId) } };
+  const cleanup = {
+    'xstate.done.actor.*': { actions: stopChild(({ event }) => Object(event).actorId) },
+  };
 
   it.each([
     ['finished children with IDs', job, true, {}, 1, 1200],
@@ -69,15 +71,15 @@ describe('the warning about finished children', () => {
   ])('with 1,200 %s', async (_, logic, hasId, on, warnings, children) => {
     const spawn = enqueueActions(({ event, enqueue }) => {
       for (let index = 0; index < 100; index++)
-        enqueue.spawnChild(logic, hasId ? { id: `${event.body.echo * 100 + index}` } : {});
+        enqueue.spawnChild(logic, hasId ? { id: `${Object(event).body.echo * 100 + index}` } : {});
     });
     const node = startNode(
       setup({ schemas }).createMachine({
         on: { ...on, echo: { actions: [spawn, replyWithEcho] } },
-      } as never),
+      } as {}),
     );
     for (let echo = 0; echo < 12; echo++) await node.ask({ type: 'echo', echo });
     expect(node.logs.filter((text) => text.includes('stopChild'))).toHaveLength(warnings);
-    expect(Object.keys(node.snapshot.children)).toHaveLength(children);
+    expect(Object.keys(Object(node.snapshot).children)).toHaveLength(children);
   });
 });
