@@ -47,10 +47,10 @@ export function findHistory(path: string): FoundHistory {
   return { file, ...readMaelstromOptions(runDirectory) };
 }
 
-/** Returns whether a file is the history of a maelstate run that ended early or is still running. */
+/** Returns whether a file is the history of a maelstate run that was interrupted or is still running. */
 export function isFromUnfinishedRun(file: string): boolean {
   const run = HISTORY_FILE_NAMES.includes(basename(file)) ? readRunFile(dirname(file)) : undefined;
-  return run !== undefined && !('end' in run && run.end === 'completed');
+  return run !== undefined && (!('end' in run) || run.end === 'interrupted');
 }
 
 /** Reads the options that Maelstrom logs when it starts a test, such as `:consistency-models (:read-committed)`. */

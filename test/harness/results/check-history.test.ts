@@ -20,6 +20,7 @@ it.each<[string, string, boolean | string, object]>([
   ['history.edn', 'an interrupted run', 'unknown', { ...run, end: 'interrupted' }],
   ['history.edn', 'a killed run', 'unknown', { ...run, end: undefined }],
   ['history.edn', 'a completed run', false, { ...run, end: 'completed' }],
+  ['history.edn', 'a run whose node crashed', false, { ...run, end: 'failed' }],
   ['history.edn', 'another tool', false, { end: 'interrupted' }],
   ['other.edn', 'an interrupted run', false, { ...run, end: 'interrupted' }],
 ])('%s without final reads in the directory of %s has the verdict %s', (name, _, valid, saved) => {
