@@ -67,6 +67,12 @@ export class ErrorCounter implements Journal {
     }
   }
 
+  /** A node can't reply to a request that a fault dropped. */
+  lost({ src, dest, body }: NetworkMessage): void {
+    const key = getRequestKey(src, dest, body.msg_id);
+    if (this.#open.get(key)?.type === body.type) this.#open.delete(key);
+  }
+
   /** Returns the summary rows at the end of a test. */
   conclude(now: Nanoseconds): CheckerSummaryLine[] {
     this.#closeRequests(now, 0);

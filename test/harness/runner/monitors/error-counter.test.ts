@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import echo from '../../../../machines/echo/echo.ts';
+import ackedBroadcast from '../../../../machines/how-to/acked-broadcast.ts';
 import {
   ErrorCounter,
   MAX_ERROR_GROUPS,
@@ -69,6 +70,19 @@ describe('ErrorCounter', () => {
 
   it('omits requests that may still be in flight', () => {
     expect(count([['n0', 'n1', 'push']], new ErrorCounter('broadcast', 1000), 3)).toEqual({});
+  });
+
+  it('omits requests that a fault dropped', async () => {
+    const { summary } = await simulate({
+      node: ackedBroadcast,
+      workload: 'broadcast',
+      nodeCount: 3,
+      nemesis: ['partition'],
+      timeLimit: 5,
+      seed: 1,
+    });
+    expect(summary).toMatch(/[1-9]\d* messages dropped/);
+    expect(summary).not.toContain('unanswered');
   });
 
   it('finds a common error after many distinct texts', () => {
