@@ -22,7 +22,18 @@ const WRITERS: Record<string, number[]> = {
 };
 
 /** The functions that use a file's copy if it has one, but never create a copy. */
-const READERS = ['readFile', 'readdir', 'exists', 'access', 'stat', 'lstat', 'chmod', 'utimes'];
+const READERS = [
+  'readFile',
+  'readdir',
+  'exists',
+  'access',
+  'stat',
+  'lstat',
+  'chmod',
+  'chown',
+  'utimes',
+  'mkdtemp',
+];
 
 /** Marks a patched function, and holds the storage that all copies of this module share. */
 const KEY = Symbol.for('maelstate.privateFiles');

@@ -57,6 +57,22 @@ it('private files behave like real files, and leave the real files unchanged', (
   );
 });
 
+it('an atomic write works in a directory that exists only as a copy', () => {
+  const directory = join(createDirectory(), 'new');
+  const { uid, gid } = fs.statSync(root);
+  const files = new PrivateFiles();
+  const text = files.run(() => {
+    fs.mkdirSync(directory);
+    const draft = join(fs.mkdtempSync(join(directory, 'draft-')), 'a');
+    fs.writeFileSync(draft, 'saved');
+    fs.chownSync(draft, uid, gid);
+    fs.renameSync(draft, join(directory, 'a'));
+    return read(join(directory, 'a'));
+  });
+  files.close();
+  expect([text, fs.existsSync(directory)]).toEqual(['saved', false]);
+});
+
 it('a write after the private files were closed leaves no file', async () => {
   const mkdtemp = jest.spyOn(fs, 'mkdtempSync');
   const path = join(root, 'late');
