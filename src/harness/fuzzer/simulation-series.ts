@@ -19,8 +19,6 @@ export class SimulationSeries {
   runCount = 0;
   /** With `each kind`, a failure is repeated only if it has the lowest seed of its kind so far. */
   confirms: 'each failure' | 'each kind' = 'each failure';
-  /** No later run is repeated as a sample. */
-  lastSample = Infinity;
   /** The lowest seed that gave each kind of result with isolated nodes. */
   readonly #confirmedSeeds = new Map<string, number>();
 
@@ -31,8 +29,7 @@ export class SimulationSeries {
     this.needsIsolation ||= (await runTrials(simulation)).needsIsolation;
     if (this.needsIsolation || !simulation.program.another) return runSimulation(simulation);
 
-    const isSample =
-      Number.isInteger(Math.log2(++this.runCount)) && this.runCount <= this.lastSample;
+    const isSample = Number.isInteger(Math.log2(++this.runCount));
     const withChecksum = (sum: Journal) => ({ ...simulation, journals: isSample ? [sum] : [] });
     const sharedSum = new MessageChecksum();
     // The isolated run throws the error again, unless sharing caused it.

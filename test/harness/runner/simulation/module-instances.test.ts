@@ -453,3 +453,21 @@ it('shrinking starts over if its result fails only in a shared module', async ()
   expect(Math.min(...sizes)).toBeLessThan(5);
   expect(result.options.operations).toHaveLength(5);
 });
+
+it('shrinking reduces a failure that happens once in each module instance', async () => {
+  const program = load(() => {
+    let hasFailed = false;
+    const actions = ({ context }: any) => {
+      // The trial runs have only three nodes.
+      if (context.nodeId !== 'n3' || hasFailed) return;
+      hasFailed = true;
+      throw new Error('first use');
+    };
+    return { actions };
+  });
+  const result = await shrink(
+    { options: { ...options, nodeCount: 4 }, program },
+    new Budget({ runs: 1000, seconds: 60 }),
+  );
+  expect(result.options.operations?.length).toBeLessThan(2);
+});
