@@ -13,3 +13,12 @@ it.each([
   writeFileSync(join(lab.folder, 'node.ts'), `${echo}\nsetInterval(() => {}, 1000);`);
   expect(await lab.run(`${command} -w echo --bin node.ts`.split(' '))).toMatchObject({ status });
 });
+
+it("maelstate waits for the work of a module's beforeExit listener", async () => {
+  const listener = "process.once('beforeExit', () => setTimeout(console.error, 1500, 'flushed'));";
+  writeFileSync(join(lab.folder, 'node.ts'), `${echo}\n${listener}`);
+  const { stderr } = await lab.run(
+    'test --simulate --time-limit 1 -w echo --bin node.ts'.split(' '),
+  );
+  expect(stderr).toContain('flushed');
+});
