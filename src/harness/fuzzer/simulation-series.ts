@@ -17,7 +17,7 @@ export class SimulationSeries {
   needsIsolation = false;
   /** The number of earlier runs, which can include those of other threads. */
   runCount = 0;
-  /** With `each kind`, a failure is repeated only if it has the lowest seed of its kind so far. */
+  /** With `each kind`, an invalid run is repeated only if it has its kind's lowest seed so far. */
   confirms: 'each failure' | 'each kind' = 'each failure';
   /** The lowest seed that gave each kind of result with isolated nodes. */
   readonly #confirmedSeeds = new Map<string, number>();
@@ -38,7 +38,10 @@ export class SimulationSeries {
     );
     const { seed } = simulation.options;
     const needsConfirmation = (results: Results) =>
-      isFailure(results) && (this.confirms === 'each failure' || this.#isLowestSeed(seed, results));
+      isFailure(results) &&
+      (this.confirms === 'each failure' ||
+        results['strictly-valid?'] === 'unknown' ||
+        this.#isLowestSeed(seed, results));
     if (shared && !isSample && !needsConfirmation(shared.results)) return shared;
 
     const isolatedSum = new MessageChecksum();

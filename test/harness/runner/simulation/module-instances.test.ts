@@ -159,6 +159,31 @@ describe('a series of simulations', () => {
     expect(isolatedSeeds).toEqual(expected);
   });
 
+  it('confirms every unknown run, because it can hide the only failure', async () => {
+    let loads = 0;
+    const program = load(() => {
+      loads++;
+      return {};
+    });
+    const series = Object.assign(new SimulationSeries(), {
+      confirms: 'each kind',
+      runCount: 8,
+    } as const);
+    for (const seed of [1, 2]) {
+      loads = 0;
+      const { results } = await series.run({
+        options: completeOptions({
+          workload: 'txn-list-append',
+          timeLimit: 1,
+          seed,
+          operations: [],
+        }),
+        program,
+      });
+      expect([results['strictly-valid?'], loads > 0]).toEqual(['unknown', true]);
+    }
+  });
+
   it('stops sharing if a module variable changes only the messages between nodes', async () => {
     const program = load(() => {
       let count = 0;
