@@ -25,6 +25,7 @@ const WRITERS: Record<string, number[]> = {
 const READERS = [
   'readFile',
   'readdir',
+  'realpath',
   'exists',
   'access',
   'stat',
@@ -34,6 +35,9 @@ const READERS = [
   'utimes',
   'mkdtemp',
 ];
+
+type Entry = string | fs.Dirent;
+const getName = (entry: Entry) => String((entry as fs.Dirent).name ?? entry);
 
 /** Marks a patched function, and holds the storage that all copies of this module share. */
 const KEY = Symbol.for('maelstate.privateFiles');
@@ -75,14 +79,30 @@ export class PrivateFiles {
   redirect(file: unknown, isWrite: boolean): unknown {
     if (typeof file !== 'string' && !(file instanceof URL) && !Buffer.isBuffer(file)) return file;
     const path = resolve(file instanceof URL ? fileURLToPath(file) : String(file));
+    // `realpath` and `mkdtemp` can return the path of a copy.
+    if (this.#directory && path.startsWith(this.#directory)) return file;
     const hasCopy = this.#hasCopy(path);
     if (!hasCopy && !isWrite) return file;
-    this.#directory ??= fs.mkdtempSync(join(tmpdir(), 'maelstate-twin-'));
+    this.#directory ??= fs.mkdtempSync(join(fs.realpathSync(tmpdir()), 'maelstate-twin-'));
     // The callback of a real read can write after the run has ended.
     if (this.#isClosed) queueMicrotask(() => this.close());
-    const copy = join(this.#directory, path.replace(/^(\w):/, '$1'));
+    const copy = this.#getCopyPath(path);
     if (!hasCopy) this.#createCopy(path, copy);
     return copy;
+  }
+
+  /** Lists a directory in which only some entries have copies. */
+  list(directory: string, read: (path: string) => Entry[]): Entry[] {
+    const hasCopy = (entry: Entry) => this.#hasCopy(resolve(directory, getName(entry)));
+    const copy = this.#directory && this.#getCopyPath(resolve(directory));
+    const copies = copy && fs.existsSync(copy) ? read(copy).filter(hasCopy) : [];
+    const entries = [...read(directory).filter((entry) => !hasCopy(entry)), ...copies];
+    if (copies.length === 0) return entries;
+    return entries.toSorted((a, b) => (getName(a) < getName(b) ? -1 : 1));
+  }
+
+  #getCopyPath(path: string): string {
+    return join(this.#directory!, path.replace(/^(\w):/, '$1'));
   }
 
   #hasCopy(path: string): boolean {
@@ -120,6 +140,8 @@ function patch(owner: object, name: string): void {
         if (isAsync && written.length > 0) return new Promise(() => {});
         for (const position of new Set([0, ...written]))
           args[position] = files.redirect(args[position], written.includes(position));
+        if (operation === 'readdir' && typeof args[0] === 'string')
+          return files.list(args[0], (path) => real(path, args[1]));
         return Reflect.apply(real, self, args);
       });
     },

@@ -22,6 +22,8 @@ function createDirectory(): string {
 const read = (path: string) => fs.readFileSync(path, 'utf8');
 const operations: Record<string, (path: string, other: string) => unknown> = {
   read,
+  list: (path) => fs.readdirSync(join(path, '..')),
+  'unlink the real path': (path) => fs.unlinkSync(fs.realpathSync(path)),
   exists: (path) => fs.existsSync(path),
   append: (path) => fs.appendFileSync(pathToFileURL(path), '+'),
   create: (path) => fs.writeFileSync(path, 'new', { flag: 'wx' }),
