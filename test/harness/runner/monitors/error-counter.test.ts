@@ -38,7 +38,7 @@ describe('ErrorCounter', () => {
       const calls = [
         ...repeat(a, () => ['c1', 'n0', 'add', error(11, 'busy')]),
         ...repeat(b, (i) => ['n0', `n${i % 3}`, 'push', error(1000, `no ${i}`)]),
-        ...repeat(c, (i) => ['n0', `n${i % 3}`, 'pull']),
+        ...repeat(c, (i) => [`n${i % 2}`, `n${i % 3}`, 'pull']),
         ...repeat(5, (i) => ['n0', `n${i % 3}`, 'push', { type: 'push_ok' }]),
         ...repeat(2, () => ['c1', 'n0', 'read']),
       ];
