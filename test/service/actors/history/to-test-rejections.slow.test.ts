@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
+import { assign, createMachine, fromPromise } from 'xstate';
 import fc from '../../../support/fast-check.ts';
 import { type Reader, rejectWith } from './rejections.ts';
 
@@ -77,4 +78,37 @@ test.each([
   ['a stack', { cause: new Error('internal') }, 'to-test-rejections'],
 ])('a generated test does not reveal %s in a rejection value', async (_, reason, hidden) => {
   expect(await generateTest(reason, 'status')).not.toContain(hidden);
+});
+
+test('a generated test expects a URL from the input unmasked, and its copy from an error masked', async () => {
+  const url = 'https://shop:pw@pay.example/charge';
+  const src = fromPromise(() => Promise.reject({ url }));
+  const machine = createMachine({
+    id: 'order',
+    context: ({ input }) => input as object,
+    initial: 'paying',
+    states: {
+      paying: {
+        invoke: {
+          src,
+          onError: {
+            target: 'failed',
+            actions: assign(({ event }) => ({ failedUrl: Object(event.error).url })),
+          },
+        },
+      },
+      failed: {},
+    },
+  });
+  const orders = await serve(machine, { log: () => {} });
+  try {
+    await orders.start('7', { url });
+    await orders.waitFor('7', 'failed');
+    const response = await orders.fetch(new Request('http://a.example/order/7/history?as=test'));
+    expect(await response.text()).toMatch(
+      /url\W+https:..shop:pw@\S+\s*"?failedUrl\W+https:..\(hidden\)@/,
+    );
+  } finally {
+    await orders.close();
+  }
 });
