@@ -51,6 +51,16 @@ describe.each([
     expect(problem).not.toMatch(/waiting|reading/);
   });
 
+  it('a child can start many children while it creates its context', async () => {
+    const worker = createMachine({});
+    const pool = createMachine({
+      context: ({ spawn }) => ({
+        workers: Array.from({ length: 100 }, () => spawn(worker).start()),
+      }),
+    });
+    expect(await run(spawnChild(pool))).toEqual({ problem: undefined, logs: [] });
+  });
+
   it('an rpc that is started with createActor causes one warning', async () => {
     const { logs } = await run(() => createActor(rpc, { input: missingKey }).start().stop());
     expect(logs).toEqual([expect.stringContaining('never sent')]);
