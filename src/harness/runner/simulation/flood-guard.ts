@@ -16,12 +16,12 @@ interface Forward {
   /** The distinct nodes that the request has passed through. */
   senders: EndpointId[];
   /** Shared by all copies of the request on its link. */
-  copies: { sent: number; undelivered: number };
+  copies: { sent: number; undelivered: number; since: Nanoseconds };
 }
 
 interface FloodGuardOptions {
   maxMessages: number;
-  /** A trial has no verdict to lose, so it stops as soon as a loop has sent enough copies. */
+  /** A trial stops as soon as a loop has enough copies, regardless of the number of actors. */
   isTrial: boolean;
   countActors(): number;
   stop(reason: string): void;
@@ -63,7 +63,7 @@ export class FloodGuard implements Journal {
     copies.sent++;
     copies.undelivered++;
     this.#forwards.set(request, { senders: isLoop ? senders : [...senders, src], copies });
-    if (!isLoop || !this.#isFlood(copies)) return;
+    if (!isLoop || !this.#isFlood(copies, time)) return;
     this.hasStopped = true;
     this.#options.stop(
       `Nodes forward requests in a loop: ${src} forwards ${clip(text)} again when it comes back, and ${copies.undelivered} copies are in flight to ${dest}. ` +
@@ -71,9 +71,10 @@ export class FloodGuard implements Journal {
     );
   }
 
-  #isFlood({ sent, undelivered }: Forward['copies']): boolean {
+  #isFlood({ sent, undelivered, since }: Forward['copies'], time: Nanoseconds): boolean {
     const { maxMessages, isTrial, countActors } = this.#options;
-    if (isTrial) return sent > FLOOD_COPIES;
+    // Delivered copies count only while time stands still, because a token ring is no flood.
+    if (isTrial) return (since === time ? sent : undelivered) > FLOOD_COPIES;
     const maxActors = FLOOD_ACTORS * Math.max(1, maxMessages / 1_000_000);
     return undelivered > FLOOD_COPIES && countActors() > maxActors;
   }
@@ -82,7 +83,7 @@ export class FloodGuard implements Journal {
     const second = Math.floor(time / NANOSECONDS_PER_SECOND);
     if (second !== this.#second) this.#copies.clear();
     this.#second = second;
-    return getOrAdd(this.#copies, key, () => ({ sent: 0, undelivered: 0 }));
+    return getOrAdd(this.#copies, key, () => ({ sent: 0, undelivered: 0, since: time }));
   }
 }
 

@@ -60,3 +60,26 @@ describe.each([
 it.each([{ actors: 3 }, { maxMessages: 2e6 }])('FloodGuard allows a loop with %j', (limits) => {
   expect(deliver(3, () => [{}], limits).isStopped).toBe(false);
 });
+
+it.each([
+  [0, true],
+  [1e6, false],
+])('FloodGuard stops the trial of a ring with %d ns per hop: %s', (latency, isStopped) => {
+  const guard = new FloodGuard({
+    maxMessages: 1e6,
+    isTrial: true,
+    countActors: () => 4,
+    stop() {},
+  });
+  for (let id = 0; id < 500; id++) {
+    const token = {
+      id,
+      src: `n${id % 2}`,
+      dest: `n${1 - (id % 2)}`,
+      body: { type: 'token', msg_id: id },
+    };
+    guard.sent(token, id * latency);
+    guard.received(token, (id + 1) * latency);
+  }
+  expect(guard.hasStopped).toBe(isStopped);
+});
