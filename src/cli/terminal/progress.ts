@@ -47,7 +47,7 @@ function showLines(getProgress: () => TestProgress, timeLimit: number) {
     const progress = getProgress();
     const text = formatProgress(progress, timeLimit);
     // Before and after the load, only the message count changes, so one line per phase is enough.
-    const key = phases[progress.phase] ?? text;
+    const key = `${phases[progress.phase] ?? text} ${progress.hasLoop}`;
     if (key !== lastKey) process.stderr.write(`${text}\n`);
     lastKey = key;
   };
@@ -69,7 +69,8 @@ function formatProgress(progress: TestProgress, timeLimit: number): string {
   const clock = `${Math.min(loadSeconds, timeLimit).toFixed(0).padStart(3)} of ${timeLimit} s`;
   const done = `${operations} operations, ${pace.toFixed(0)} per second`;
   const phaseLabel = phases[phase] ? `  ${phases[phase]}` : '';
-  return `${clock}${phaseLabel}  ${done}, ${serverMessages} messages between nodes and with services`;
+  const loop = progress.hasLoop ? '  nodes keep sending the same message (a loop?)' : '';
+  return `${clock}${loop}${phaseLabel}  ${done}, ${serverMessages} messages between nodes and with services`;
 }
 
 /** Updates the progress bar's position and its format variables. */

@@ -28,3 +28,17 @@ it('without a terminal, prints each update during the load and one line per othe
     expect.stringMatching(/final reads.* 600 messages/),
   ]);
 });
+
+it('mentions a loop as soon as one is suspected, also in the middle of a phase', () => {
+  jest.useFakeTimers();
+  process.stderr.isTTY = false;
+  const write = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const progress = { phase: 'quiet', loadSeconds: 0, operations: 0, pace: 0, serverMessages: 0 };
+  const suspicions = [false, true, true];
+  const display = showProgress(() => ({ ...progress, hasLoop: suspicions.shift()! }), {
+    timeLimit: 4,
+  });
+  jest.advanceTimersByTime(6000);
+  display.stop();
+  expect(write.mock.calls.map(([line]) => String(line).includes('loop'))).toEqual([false, true]);
+});

@@ -95,6 +95,11 @@ export class RunMonitor {
     this.#lateReply ??= `${src} sent the reply ${quote(body)} to ${dest} after that client timed out and disconnected. Maelstrom ignores all later output from ${src} when this happens, so the test may fail there. Reply within 5 s, with an error if necessary`;
   }
 
+  /** Whether a message loop is suspected or confirmed. */
+  get hasLoop(): boolean {
+    return this.#loops.finding.count > 0;
+  }
+
   /** Whether the harness dropped messages to break a loop. */
   get hasDroppedMessages(): boolean {
     return this.#loops.dropped > 0;
