@@ -23,7 +23,7 @@ const cases: Case[] = [
   ],
   ['g-set', 'grow-only-set', 'none', 0, /values {2}\d+ added: \d+ stable, 0 lost/],
   ['g-set', 'grow-only-set', 'forgets', 1, /lost {2}.*: 1, 4/],
-  ['g-set', 'grow-only-set', 'invents', 1, /invented {2}.* at n0, n1, n2: -1\n/],
+  ['g-set', 'grow-only-set', 'invents', 1, /invented {2}at n0, n1, n2: -1\n/],
   ['g-set', 'grow-only-set', 'repeats', 1, /repeated {2}/],
   ['g-counter', 'counter', 'none', 0, /sum {2}(\d+) expected; final reads: \1, \1/],
   ['g-counter', 'counter', 'forgets', 1, /returned a final value of \d+, but the expected sum is/],
