@@ -11,14 +11,25 @@ it.each([
   ['test --simulate --max-messages 9', 2],
 ])('maelstate %s exits with %d although the module has an interval', async (command, status) => {
   writeFileSync(join(lab.folder, 'node.ts'), `${echo}\nsetInterval(() => {}, 1000);`);
-  expect(await lab.run(`${command} -w echo --bin node.ts`.split(' '))).toMatchObject({ status });
+  expect(await lab.run(`${command} -w echo --bin node.ts`.split(' '))).toMatchObject({
+    status,
+    stderr: expect.stringContaining('call unref()'),
+  });
 });
 
 it("maelstate waits for the work of a module's beforeExit listener", async () => {
-  const listener = "process.once('beforeExit', () => setTimeout(console.error, 1500, 'flushed'));";
+  const listener = "process.once('beforeExit', () => setTimeout(console.error, 5500, 'flushed'));";
   writeFileSync(join(lab.folder, 'node.ts'), `${echo}\n${listener}`);
   const { stderr } = await lab.run(
     'test --simulate --time-limit 1 -w echo --bin node.ts'.split(' '),
   );
   expect(stderr).toContain('flushed');
+});
+
+it("maelstate waits for a module's delayed write", async () => {
+  const timer = "setTimeout(console.error, 4500, 'flushed');";
+  writeFileSync(join(lab.folder, 'node.ts'), `${echo}\n${timer}`);
+  const { stderr } = await lab.run('verify --node-count 1 -w echo --bin node.ts'.split(' '));
+  expect(stderr).toContain('flushed');
+  expect(stderr).not.toContain('unref()');
 });
