@@ -82,22 +82,32 @@ export async function runInWatchMode(
       const end = AbortSignal.any([signal, round.signal]);
       // Watch from now on: the source may change during the test.
       const changes = watchFiles(getSources(), end);
+      let imports: WatchedFiles | undefined;
       const perform = async () => {
         try {
           if (isBuilt) await runBuild(build);
         } finally {
           // A build may generate imported files, so watch them only after it.
-          changes.push(...watchFiles(await getImports(), end));
+          imports = await getImports();
+          changes.push(...watchFiles(excludeJson(imports), end));
         }
         return performTest(await prepareTest(options, node, isSimulated), watching);
       };
-      print(await runAndSummarize(perform, watching.challenge));
+      const summary = await runAndSummarize(perform, watching.challenge);
+      // A node may write a JSON file that it imports, so watch those only after the test.
+      if (imports) changes.push(...watchFiles(imports, end));
+      print(summary);
       await Promise.race(changes);
       round.abort();
     }
   });
   return 0;
 }
+
+const excludeJson = ({ folders, includes }: WatchedFiles): WatchedFiles => ({
+  folders,
+  includes: (path) => includes(path) && extname(path) !== '.json',
+});
 
 /** Returns a directory, its subdirectories that contain source files, and the directories of `files`. */
 const listSourceDirectories = (folder: string, files: readonly string[] = []) =>

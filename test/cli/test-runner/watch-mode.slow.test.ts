@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
 import { createLab, labBin } from '../../support/processes/lab-process.ts';
@@ -80,4 +82,17 @@ it('maelstate test --watch follows imports, even if they are broken at first', a
   await waitForOutput(/changed settings/);
   child.kill('SIGINT');
   expect(await end).toMatchObject({ status: 0 });
+});
+
+it('maelstate test --watch ignores an imported JSON file that the node writes', async () => {
+  const file = writeNode('saving');
+  writeFileSync(join(file, '../state.json'), '{}');
+  const save = `import fs from 'node:fs'; import state from './state.json';
+    fs.writeFileSync('state.json', JSON.stringify(state));`;
+  writeFileSync(file, `${save}\n${echo}`);
+  const { child, end } = lab.start([...command, '--simulate'], 'saving');
+  await once(child.stdout!, 'data');
+  await pause(3000);
+  child.kill('SIGINT');
+  expect((await end).stdout).toMatch(/^VALID .*\n$/);
 });
