@@ -19,12 +19,18 @@ export function checkHistory(
   goal?: AvailabilityGoal,
   nodes?: ClientNodeNames,
 ): Results {
-  const checker = new TestChecker(workload.createChecker(settings), goal, nodes);
-  for (const _event of readHistory(file, workload, checker.add));
-  const isComplete = isJepsenHistory(file) && !isFromUnfinishedRun(file);
-  const missing = isComplete ? undefined : checker.describeTruncation(workload);
-  return checker.conclude(
-    {},
-    missing === undefined ? undefined : createUnknownFinding('stopped', missing),
-  );
+  const check = ({ requiresEnd }: { requiresEnd: boolean }) => {
+    const checker = new TestChecker(workload.createChecker(settings), goal, nodes);
+    for (const _event of readHistory(file, workload, checker.add));
+    const missing = requiresEnd ? checker.describeTruncation(workload) : undefined;
+    return checker.conclude(
+      {},
+      missing === undefined ? undefined : createUnknownFinding('stopped', missing),
+    );
+  };
+  if (!isJepsenHistory(file)) return check({ requiresEnd: true });
+  const results = check({ requiresEnd: false });
+  // Data that looks lost needs the final operations, but no later event can undo a duplicate ID.
+  const hasLastingAnomaly = !workload.hasFinalOperations && results.workload['valid?'] === false;
+  return !hasLastingAnomaly && isFromUnfinishedRun(file) ? check({ requiresEnd: true }) : results;
 }

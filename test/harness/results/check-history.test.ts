@@ -2,8 +2,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from '@jest/globals';
+import fc from 'fast-check';
 import { checkHistory } from '../../../src/harness/results/check-history.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
+import { resolveWorkloadSettings } from '../../../src/harness/workloads/generators/settings.ts';
+import { readRecorded, recordedTests } from '../../support/histories/recorded.ts';
+import { eventToEdn } from '../../support/histories/to-edn.ts';
+import { runs } from '../../support/runs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'history-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -28,3 +33,37 @@ it.each<[string, string, boolean | string, object]>([
   writeFileSync(join(folder, name), history);
   expect(checkHistory(join(folder, name), findWorkload('g-set'), {})['valid?']).toBe(valid);
 });
+
+function checkInterrupted(name: string, events: object[]) {
+  const [file, workload] = [join(folder, 'history.edn'), findWorkload(name)];
+  writeFileSync(join(folder, 'run.json'), JSON.stringify({ ...run, end: 'interrupted' }));
+  writeFileSync(file, events.map(eventToEdn).join('\n'));
+  return checkHistory(file, workload, resolveWorkloadSettings(workload, {}));
+}
+
+it.each([
+  [[7, 7], false],
+  [[7, 8], 'unknown'],
+])('an interrupted history.edn with the IDs %j has the verdict %s', (ids, valid) => {
+  const request = { type: 'invoke', process: 0, f: 'generate', value: null };
+  const events = [...ids.flatMap((value) => [request, { ...request, type: 'ok', value }]), request];
+  const timed = events.map((event, index) => Object.assign({ index, time: index }, event));
+  expect(checkInterrupted('unique-ids', timed)['valid?']).toBe(valid);
+});
+
+it.each(['echo', 'unique-ids', 'lin-kv', 'txn-list-append'])(
+  'interrupting a %s test that Maelstrom accepted never causes an anomaly',
+  (workload) => {
+    const { name } = recordedTests.find(
+      (test) => test.workload === workload && test.recorded['valid?'] === true,
+    )!;
+    const events = readRecorded(workload, name);
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: events.length }), (length) => {
+        const results = checkInterrupted(workload, events.slice(0, length));
+        expect(results.workload['valid?']).not.toBe(false);
+      }),
+      { numRuns: runs(10) },
+    );
+  },
+);
