@@ -49,6 +49,9 @@ const formatStoppedWarning = (reason: string) =>
 
 const ignore = () => {};
 
+type TwinFiles = Pick<PrivateFiles, 'run'>;
+const REAL_FILES: TwinFiles = { run: (callback) => callback() };
+
 /** Returns whether a program has an invariant that doesn't come from the library. */
 export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
   view !== undefined && hasInvariants(view) && !isPureView(validateView(view));
@@ -60,8 +63,9 @@ export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
 export async function runWithTwin(
   simulation: Simulation,
   mode: HostMode,
-  { isSharingHarmless = false } = {},
+  { isSharingHarmless = false, needsRealFiles = false } = {},
 ): Promise<SimulationOutcome> {
+  if (needsRealFiles) return runInLockstep(simulation, mode, REAL_FILES, isSharingHarmless);
   const files = new PrivateFiles();
   return runInLockstep(simulation, mode, files, isSharingHarmless).finally(() => files.close());
 }
@@ -69,7 +73,7 @@ export async function runWithTwin(
 async function runInLockstep(
   simulation: Simulation,
   mode: HostMode,
-  files: PrivateFiles,
+  files: TwinFiles,
   isSharingHarmless: boolean,
 ): Promise<SimulationOutcome> {
   const { options, isTrial } = simulation;
@@ -117,7 +121,7 @@ async function advanceTwin(twin: SteppedRun, timeMs: number): Promise<string | u
 }
 
 /** Loads an instance that belongs to no node. Its module-level timers never fire. */
-function loadInstance(
+export function loadInstance(
   { program, options }: Simulation,
   onFailure?: (reason: string) => void,
 ): NodeProgram | undefined {

@@ -86,7 +86,7 @@ it('a write after the private files were closed leaves no file', async () => {
 });
 
 /** Simulates an echo node with an invariant. `code` defines `onEcho`. */
-function simulateFile(code: string) {
+function simulateFile(code: string, view = '{ node: () => ({}), invariant: () => undefined }') {
   const file = join(createDirectory(), 'node.ts');
   fs.writeFileSync(
     file,
@@ -94,7 +94,7 @@ function simulateFile(code: string) {
 import { defineProtocol, Json, reply, request } from 'maelstate';
 import { setup } from 'xstate';
 ${code}
-export const view = { node: () => ({}), invariant: () => undefined };
+export const view = ${view};
 export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }) }) }).createMachine({
   context: ({ input }) => input,
   on: { echo: { actions: [onEcho, reply(({ event }) => ({ echo: event.body.echo }))] } },
@@ -138,4 +138,19 @@ it('simulate() quotes the error of a module whose lock file prevents a second lo
   expect([...new Set(logs.map(({ text }) => text))]).toEqual([
     expect.stringMatching(/share its variables, because .*EEXIST/),
   ]);
+});
+
+it.each([
+  ['a subprocess', "execFileSync('ls', [path], { stdio: 'pipe' })"],
+  ['opendirSync', 'fs.opendirSync(path).closeSync()'],
+])("an invariant sees the nodes' classes if %s reads what a node wrote", async (_, use) => {
+  const { valid, logs } = await simulateFile(
+    `import { execFileSync } from 'node:child_process';
+    class Box {}
+    const path = ${JSON.stringify(join(root, 'scratch'))};
+    const onEcho = () => { fs.mkdirSync(path); ${use}; fs.rmdirSync(path); };`,
+    `{ node: () => ({ box: new Box() }),
+      invariant: (nodes) => nodes.every(({ box }) => box instanceof Box) ? undefined : 'no box' }`,
+  );
+  expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
