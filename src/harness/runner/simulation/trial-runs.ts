@@ -1,6 +1,7 @@
 import type { Results } from '../../checkers/checker.ts';
 import { createUnknownFinding } from '../../checkers/finding.ts';
 import type { HostMode } from '../../cluster/hosts/machine-host.ts';
+import { drainNodeMicrotasks } from '../../cluster/sandbox/async-sandbox.ts';
 import { getTestNodeIds, resolveFaultSchedule, type TestOptions } from '../test-options.ts';
 import type { TrialResults } from './choose-mode.ts';
 import { definesOwnInvariant, loadInstance, runWithTwin } from './invariant-twin.ts';
@@ -59,9 +60,13 @@ async function failsWithPrivateFiles(simulation: Simulation): Promise<boolean> {
   const files = new PrivateFiles();
   const runTwinAlone = async () => {
     const program = loadInstance(simulation);
+    await drainNodeMicrotasks(); // The module may initialize itself in a promise.
     return !program || (await runTrial({ ...simulation, program }, runShared)).hasFailed;
   };
-  return files.run(runTwinAlone).finally(() => files.close());
+  return files
+    .run(runTwinAlone)
+    .catch(() => true)
+    .finally(() => files.close());
 }
 
 /** Restarts the nodes halfway through a trial, because they may read their files only then. */

@@ -154,3 +154,24 @@ it.each([
   );
   expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
+
+it('the twin of a module that initializes itself in a promise has private files', async () => {
+  const log = join(root, 'initialized');
+  const { valid, history } = await simulateFile(
+    `let config; Promise.resolve().then(() => (config = { log: ${JSON.stringify(log)} }));
+    const onEcho = ({ context }) => fs.appendFileSync(config.log, context.nodeIds.length > 3 ? '.' : '');`,
+  );
+  expect(valid).toBe(true);
+  expect(read(log)).toHaveLength(history.filter(({ type }) => type === 'ok').length);
+});
+
+it('a view can use a subprocess that reads what the module wrote', async () => {
+  const { valid } = await simulateFile(
+    `import { execFileSync } from 'node:child_process';
+    const path = ${JSON.stringify(join(root, 'viewed'))};
+    const onEcho = () => {};`,
+    `{ node() { fs.mkdirSync(path); execFileSync('rmdir', [path], { stdio: 'pipe' }); return {}; },
+      invariant: () => undefined }`,
+  );
+  expect(valid).toBe(true);
+});
