@@ -31,6 +31,9 @@ export function checkHistory(
   if (!isJepsenHistory(file)) return check({ requiresEnd: true });
   const results = check({ requiresEnd: false });
   // Data that looks lost needs the final operations, but no later event can undo a duplicate ID.
-  const hasLastingAnomaly = !workload.hasFinalOperations && results.workload['valid?'] === false;
+  const hasLastingAnomaly =
+    !workload.hasFinalOperations &&
+    results.workload['valid?'] === false &&
+    results['strictly-valid?'] === false;
   return !hasLastingAnomaly && isFromUnfinishedRun(file) ? check({ requiresEnd: true }) : results;
 }

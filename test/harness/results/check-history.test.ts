@@ -51,8 +51,8 @@ it.each([
   expect(checkInterrupted('unique-ids', timed)['valid?']).toBe(valid);
 });
 
-it.each(['echo', 'unique-ids', 'lin-kv', 'txn-list-append'])(
-  'interrupting a %s test that Maelstrom accepted never causes an anomaly',
+it.each(['echo', 'unique-ids', 'lin-kv', 'txn-list-append', 'txn-rw-register'])(
+  'a %s test that Maelstrom accepted is unknown if it is interrupted during a request',
   (workload) => {
     const { name } = recordedTests.find(
       (test) => test.workload === workload && test.recorded['valid?'] === true,
@@ -60,10 +60,13 @@ it.each(['echo', 'unique-ids', 'lin-kv', 'txn-list-append'])(
     const events = readRecorded(workload, name);
     fc.assert(
       fc.property(fc.integer({ min: 1, max: events.length }), (length) => {
-        const results = checkInterrupted(workload, events.slice(0, length));
-        expect(results.workload['valid?']).not.toBe(false);
+        const prefix = events.slice(0, length);
+        const lastRequest = prefix.findLastIndex(({ type }) => type === 'invoke');
+        expect(checkInterrupted(workload, prefix.slice(0, lastRequest + 1))['valid?']).toBe(
+          'unknown',
+        );
       }),
-      { numRuns: runs(10) },
+      { numRuns: runs(10), examples: [[1], [2], [3], [4]] },
     );
   },
 );
