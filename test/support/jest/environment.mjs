@@ -9,6 +9,10 @@ import { TestEnvironment } from 'jest-environment-node';
 const CONSTANT_GLOBALS = `Array, ArrayBuffer, BigInt, Boolean, Buffer, Error, Float64Array, Int32Array, JSON, Map, Math, Number, Object,
   Promise, Reflect, RegExp, Set, String, Symbol, Uint8Array, Uint32Array, WeakMap, WeakSet`;
 
+/** The test files that download packages, which can require the host's extra certificates. */
+const USES_REGISTRY = /test\/(package|site)\/[^/]*\.slow\.test\.ts$/;
+const { NODE_EXTRA_CA_CERTS } = process.env;
+
 /** The async hooks that test files created. All files share the built-in Node.js modules. */
 const hooks = [];
 const { createHook } = asyncHooks;
@@ -29,6 +33,14 @@ export function disableAsyncHooks() {
  * Script-level constants shadow the globals and bypass both.
  */
 export default class Environment extends TestEnvironment {
+  constructor(config, context) {
+    // Parsing extra certificates delays the start of every child process.
+    if (NODE_EXTRA_CA_CERTS && USES_REGISTRY.test(context.testPath))
+      Object.assign(process.env, { NODE_EXTRA_CA_CERTS });
+    else delete process.env.NODE_EXTRA_CA_CERTS;
+    super(config, context);
+  }
+
   async setup() {
     await super.setup();
     runInContext(`const { ${CONSTANT_GLOBALS} } = globalThis;`, this.context);
