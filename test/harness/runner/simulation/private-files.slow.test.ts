@@ -140,6 +140,9 @@ it('simulate() quotes the error of a module whose lock file prevents a second lo
   ]);
 });
 
+const viewWithClass = `{ node: () => ({ box: new Box() }),
+      invariant: (nodes) => nodes.every(({ box }) => box instanceof Box) ? undefined : 'no box' }`;
+
 it.each([
   ['a subprocess', "execFileSync('ls', [path], { stdio: 'pipe' })"],
   ['opendirSync', 'fs.opendirSync(path).closeSync()'],
@@ -149,8 +152,7 @@ it.each([
     class Box {}
     const path = ${JSON.stringify(join(root, 'scratch'))};
     const onEcho = () => { fs.mkdirSync(path); ${use}; fs.rmdirSync(path); };`,
-    `{ node: () => ({ box: new Box() }),
-      invariant: (nodes) => nodes.every(({ box }) => box instanceof Box) ? undefined : 'no box' }`,
+    viewWithClass,
   );
   expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
@@ -158,8 +160,10 @@ it.each([
 it('the twin of a module that initializes itself in a promise has private files', async () => {
   const log = join(root, 'initialized');
   const { valid, history } = await simulateFile(
-    `let config; Promise.resolve().then(() => (config = { log: ${JSON.stringify(log)} }));
+    `class Box {}
+    let config; Promise.resolve().then(() => (config = { log: ${JSON.stringify(log)} }));
     const onEcho = ({ context }) => fs.appendFileSync(config.log, context.nodeIds.length > 3 ? '.' : '');`,
+    viewWithClass,
   );
   expect(valid).toBe(true);
   expect(read(log)).toHaveLength(history.filter(({ type }) => type === 'ok').length);
@@ -174,4 +178,10 @@ it('a view can use a subprocess that reads what the module wrote', async () => {
       invariant: () => undefined }`,
   );
   expect(valid).toBe(true);
+});
+
+it("simulate() settles a module's promises before the first request", async () => {
+  const code = `let config; fs.promises.readFile(import.meta.filename).then((text) => (config = text));
+    const onEcho = () => config.length;`;
+  expect((await simulateFile(code, 'undefined')).valid).toBe(true);
 });
