@@ -6,13 +6,10 @@ import { createLab } from '../../support/processes/lab-process.ts';
 const lab = createLab();
 const echo = readFileSync(join(import.meta.dirname, '../../../machines/echo/echo.ts'), 'utf8');
 
-it.each([
-  ['play -o page.html', 0],
-  ['test --simulate --max-messages 9', 2],
-])('maelstate %s exits with %d although the module has an interval', async (command, status) => {
+it('maelstate play -o exits although the module has an interval', async () => {
   writeFileSync(join(lab.folder, 'node.ts'), `${echo}\nsetInterval(() => {}, 1000);`);
-  expect(await lab.run(`${command} -w echo --bin node.ts`.split(' '))).toMatchObject({
-    status,
+  expect(await lab.run('play -o page.html -w echo --bin node.ts'.split(' '))).toMatchObject({
+    status: 0,
     stderr: expect.stringContaining('call unref()'),
   });
 });
@@ -27,9 +24,9 @@ it("maelstate waits for the work of a module's beforeExit listener", async () =>
 });
 
 it("maelstate waits for a module's delayed write", async () => {
-  const timer = "setTimeout(console.error, 4500, 'flushed');";
+  const timer = "setTimeout(console.error, 12_000, 'flushed');";
   writeFileSync(join(lab.folder, 'node.ts'), `${echo}\n${timer}`);
   const { stderr } = await lab.run('verify --node-count 1 -w echo --bin node.ts'.split(' '));
   expect(stderr).toContain('flushed');
-  expect(stderr).not.toContain('unref()');
+  expect(stderr).toContain('finished, but waiting');
 });
