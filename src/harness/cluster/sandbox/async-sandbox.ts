@@ -88,7 +88,7 @@ function interceptRejections(): void {
 installFakes();
 
 /** Waits until the microtask queue is empty, even if Jest's fake timers have replaced `nextTick`. */
-export const waitForTick = () => new Promise<void>((resolve) => process.nextTick(resolve));
+export const waitForTick = () => new Promise((resolve) => process.nextTick(resolve));
 
 /** Returns whether node code may have pending microtasks. */
 export function hasNodeMicrotasks(): boolean {

@@ -9,6 +9,7 @@ import {
   drainNodeMicrotasks,
   enableAsyncSandboxes,
   hasNodeMicrotasks,
+  waitForTick,
 } from '../../cluster/sandbox/async-sandbox.ts';
 import type { SimulatedNode } from '../../cluster/simulated-node/simulated-node.ts';
 import { ClockSkewTracker } from '../../cluster/time/clock-skew-tracker.ts';
@@ -90,6 +91,8 @@ export function logWarning({ options, onLog }: Simulation, text: string): void {
 /** Runs one simulation, without the determinism check. */
 export async function runOnce(simulation: Simulation, mode: HostMode): Promise<SimulationOutcome> {
   const { running, getOutcome, step } = startRun(simulation, mode);
+  // As in a process, promises that a module starts while it loads settle before a client's request.
+  if (simulation.program.another) await waitForTick();
   for (;;) {
     const waiting = simulation.onStep?.(running);
     if (waiting) await waiting;

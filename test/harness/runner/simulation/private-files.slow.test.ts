@@ -180,8 +180,16 @@ it('a view can use a subprocess that reads what the module wrote', async () => {
   expect(valid).toBe(true);
 });
 
-it("simulate() settles a module's promises before the first request", async () => {
+it.each([
+  ['no view', 'undefined'],
+  ['an invariant', '{ node: () => ({}), invariant: () => undefined }'],
+  [
+    'a view that needs their result',
+    '{ node: ({ context }) => ({ size: context.size && config.length }), invariant: () => undefined }',
+  ],
+])("a module's promises settle before the first request, with %s", async (_, view) => {
   const code = `let config; fs.promises.readFile(import.meta.filename).then((text) => (config = text));
-    const onEcho = () => config.length;`;
-  expect((await simulateFile(code, 'undefined')).valid).toBe(true);
+    const onEcho = ({ context }) => (context.size = config.length);`;
+  const { valid, logs } = await simulateFile(code, view);
+  expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
