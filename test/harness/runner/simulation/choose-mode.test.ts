@@ -10,7 +10,6 @@ const statelessModule: TrialResults = {
   needsIsolation: false,
   isDeterministic: true,
   hasOwnInvariant: false,
-  needsRealFiles: false,
   isDisturbedByTwin: false,
 };
 

@@ -23,6 +23,7 @@ const read = (path: string) => fs.readFileSync(path, 'utf8');
 const operations: Record<string, (path: string, other: string) => unknown> = {
   read,
   list: (path) => fs.readdirSync(join(path, '..')),
+  opendir: (path) => fs.opendirSync(path).closeSync(),
   'unlink the real path': (path) => fs.unlinkSync(fs.realpathSync(path)),
   exists: (path) => fs.existsSync(path),
   append: (path) => fs.appendFileSync(pathToFileURL(path), '+'),
@@ -86,7 +87,11 @@ it('a write after the private files were closed leaves no file', async () => {
 });
 
 /** Simulates an echo node with an invariant. `code` defines `onEcho`. */
-function simulateFile(code: string, view = '{ node: () => ({}), invariant: () => undefined }') {
+function simulateFile(
+  code: string,
+  view = '{ node: () => ({}), invariant: () => undefined }',
+  timeLimit = 1,
+) {
   const file = join(createDirectory(), 'node.ts');
   fs.writeFileSync(
     file,
@@ -104,7 +109,7 @@ export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, {
     node: pathToFileURL(file),
     workload: 'echo',
     nodeCount: 4,
-    timeLimit: 1,
+    timeLimit,
     rate: 10,
     seed: 1,
   });
@@ -143,18 +148,43 @@ it('simulate() quotes the error of a module whose lock file prevents a second lo
 const viewWithClass = `{ node: () => ({ box: new Box() }),
       invariant: (nodes) => nodes.every(({ box }) => box instanceof Box) ? undefined : 'no box' }`;
 
-it.each([
-  ['a subprocess', "execFileSync('ls', [path], { stdio: 'pipe' })"],
-  ['opendirSync', 'fs.opendirSync(path).closeSync()'],
-])("an invariant sees the nodes' classes if %s reads what a node wrote", async (_, use) => {
-  const { valid, logs } = await simulateFile(
-    `import { execFileSync } from 'node:child_process';
-    class Box {}
-    const path = ${JSON.stringify(join(root, 'scratch'))};
-    const onEcho = () => { fs.mkdirSync(path); ${use}; fs.rmdirSync(path); };`,
-    viewWithClass,
+it('a subprocess that crashes the twin causes a warning, and no false violation', async () => {
+  const warning = expect.stringMatching(/whole test.*failed: rmdir/s);
+  const count = fc.integer({ min: 1, max: 4 });
+  const node = fc.record({ crashAt: count, bugAt: fc.option(count), usesClass: fc.boolean() });
+  await fc.assert(
+    fc.asyncProperty(node, async ({ crashAt, bugAt, usesClass }) => {
+      // The trial runs have only three nodes, so they never start the subprocess.
+      const { valid, logs } = await simulateFile(
+        `import { execFileSync } from 'node:child_process';
+        class Box {}
+        const path = ${JSON.stringify(join(root, 'scratch'))};
+        const onEcho = ({ context }) => {
+          context.count = (context.count ?? 0) + 1;
+          if (context.nodeIds.length < 4 || context.count !== ${crashAt}) return;
+          fs.mkdirSync(path);
+          execFileSync('rmdir', [path], { stdio: 'pipe' });
+        };`,
+        `{ node: ({ context }) => ({ box: new Box(), count: context.count }),
+          invariant: (nodes) => nodes.some(({ box, count }) =>
+            count === ${bugAt} || (${usesClass} && !(box instanceof Box))) ? 'broken' : undefined }`,
+        2,
+      );
+      const failsBeforeCrash = bugAt !== null && bugAt < crashAt;
+      expect({ valid, warnings: logs.map(({ text }) => text) }).toEqual({
+        // After the crash, only an invariant that uses plain data can be checked.
+        valid: usesClass ? !failsBeforeCrash : bugAt === null,
+        warnings: failsBeforeCrash ? [] : [warning],
+      });
+    }),
+    {
+      numRuns: runs(8, 60),
+      examples: [
+        [{ crashAt: 3, bugAt: null, usesClass: true }],
+        [{ crashAt: 1, bugAt: 3, usesClass: false }],
+      ],
+    },
   );
-  expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
 
 it('the twin of a module that initializes itself in a promise has private files', async () => {
