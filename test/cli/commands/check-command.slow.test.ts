@@ -14,7 +14,7 @@ const checkLines = (lines: string[], workload = 'broadcast') => {
   return run(`check -w ${workload} lines.ndjson`);
 };
 
-// test/harness/checkers/conformance.test.ts checks every recorded history.
+// test/harness/checkers/conformance.slow.test.ts checks every recorded history.
 describe('maelstate check on histories recorded by Maelstrom', () => {
   it.each([
     ['partition-recovers', 'broadcast', 0, /^VALID[^]*\n\nEverything looks good!/],

@@ -6,11 +6,10 @@ const sharedSandbox = {
   testEnvironment: join(import.meta.dirname, 'shared-environment.mjs'),
 };
 
-/** The test files that replace a module or a global, or that scan the heap. Slow tests also run alone. */
+/** The test files that replace a module or a global. Slow tests also run alone. */
 const ISOLATED_FILES = new Set([
   'test/node/runtime/event-loop-stalls.test.ts',
   'test/service/actors/host/effect-runner.test.ts',
-  'test/service/actors/system/error-class-names.test.ts',
 ]);
 
 /** The directories whose subdirectories are separate groups. */
