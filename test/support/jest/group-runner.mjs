@@ -1,4 +1,4 @@
-import { dirname, join, relative, sep } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import TestRunner from 'jest-runner';
 
 const sharedSandbox = {
@@ -12,17 +12,14 @@ const ISOLATED_FILES = new Set([
   'test/service/actors/host/effect-runner.test.ts',
 ]);
 
-/** The directories whose subdirectories are separate groups. */
-const LARGE_DIRECTORIES = new Set(['test', 'test/harness', 'test/service']);
+/** Each of these directories is a group. All other files form one more group. */
+const LARGE_DIRECTORIES = ['test/harness/', 'test/node/', 'test/service/'];
 
-/** Returns the name of a test file's group: its directory, or its own path if it runs alone. */
+/** Returns the name of a test file's group, which is its own path if it runs alone. */
 function getGroupName({ path, context }) {
   const file = relative(context.config.rootDir, path).replaceAll(sep, '/');
   if (file.endsWith('.slow.test.ts') || ISOLATED_FILES.has(file)) return file;
-  let [name, ...subdirectories] = dirname(file).split('/');
-  while (LARGE_DIRECTORIES.has(name) && subdirectories.length > 0)
-    name += `/${subdirectories.shift()}`;
-  return name;
+  return LARGE_DIRECTORIES.find((directory) => file.startsWith(directory)) ?? 'other';
 }
 
 /** Splits test files into groups, and returns the group that is likely to take longest first. */

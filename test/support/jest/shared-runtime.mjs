@@ -12,5 +12,6 @@ export default class SharedRuntime extends Runtime {
 
   teardown() {
     this.restoreAllMocks();
+    this.enterTestCode(); // Otherwise, the next file couldn't call `import()` while it loads.
   }
 }
