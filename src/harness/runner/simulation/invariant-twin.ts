@@ -49,6 +49,9 @@ const formatStoppedWarning = (reason: string) =>
 
 const ignore = () => {};
 
+type TwinFiles = Pick<PrivateFiles, 'run'>;
+const REAL_FILES: TwinFiles = { run: (callback) => callback() };
+
 /** Returns whether a program has an invariant that doesn't come from the library. */
 export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
   view !== undefined && hasInvariants(view) && !isPureView(validateView(view));
@@ -60,8 +63,9 @@ export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
 export async function runWithTwin(
   simulation: Simulation,
   mode: HostMode,
-  { isSharingHarmless = false } = {},
+  { isSharingHarmless = false, needsRealFiles = false } = {},
 ): Promise<SimulationOutcome> {
+  if (needsRealFiles) return runInLockstep(simulation, mode, REAL_FILES, isSharingHarmless);
   const files = new PrivateFiles();
   return runInLockstep(simulation, mode, files, isSharingHarmless).finally(() => files.close());
 }
@@ -69,7 +73,7 @@ export async function runWithTwin(
 async function runInLockstep(
   simulation: Simulation,
   mode: HostMode,
-  files: PrivateFiles,
+  files: TwinFiles,
   isSharingHarmless: boolean,
 ): Promise<SimulationOutcome> {
   const { options, isTrial } = simulation;
@@ -92,16 +96,14 @@ async function runInLockstep(
     const { nextDueMs } = running;
     checks.advanceTo(nextDueMs);
     failure ??= await files.run(() => advanceTwin(twin, nextDueMs));
-    if (failure) checks.end();
   };
   const outcome = await runOnce(
     { ...simulation, onStep },
     { loadSeed: options.seed, reviewCheck: checks.review, ...mode },
   );
   const disputed = checks.disputedViolation;
-  if (disputed && !checks.hasCrashed)
-    simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
-  else if (failure && (disputed || outcome.end === 'completed'))
+  if (disputed) simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
+  else if (failure && outcome.end === 'completed')
     logWarning(simulation, formatStoppedWarning(failure));
   return outcome;
 }
@@ -119,7 +121,7 @@ async function advanceTwin(twin: SteppedRun, timeMs: number): Promise<string | u
 }
 
 /** Loads an instance that belongs to no node. Its module-level timers never fire. */
-function loadInstance(
+export function loadInstance(
   { program, options }: Simulation,
   onFailure?: (reason: string) => void,
 ): NodeProgram | undefined {
@@ -159,10 +161,6 @@ function judge({ view }: NodeProgram, { views }: InvariantCheck): string {
 
 /** The twin's invariant checks at the current simulated time. */
 class TwinChecks {
-  /** Whether the twin has ended early without a violation. */
-  hasCrashed = false;
-  /** Whether the twin has shown that the isolated run's invariant fails on correct views. */
-  #hasFalseAlarms = false;
   #passed: InvariantCheck[] = [];
   #failed: InvariantCheck | undefined;
   /** A failure of an earlier instant that had no equal views, and that only the twin can see. */
@@ -194,11 +192,6 @@ class TwinChecks {
     this.#failed = undefined;
   }
 
-  /** Notes that the twin has ended early. */
-  end(): void {
-    this.hasCrashed = !this.#twinViolation;
-  }
-
   readonly record = (check: InvariantCheck): InvariantCheck => {
     this.#twinViolation ??= check.violation;
     if (hasFailed(check)) this.#failed ??= check;
@@ -217,8 +210,6 @@ class TwinChecks {
     else if (this.#failed && hasSameViews(this.#failed)) result = this.#failed;
     else if (hasFailed(own))
       result = [this.#failed ?? [], this.#passed].flat().find(applies) ?? own;
-    this.#hasFalseAlarms ||= hasFailed(own) && !hasFailed(result);
-    if (result === own && this.hasCrashed && this.#hasFalseAlarms) return { views: own.views };
     this.#reportedViolation ??= result.violation;
     return result;
   };

@@ -25,7 +25,6 @@ const WRITERS: Record<string, number[]> = {
 const READERS = [
   'readFile',
   'readdir',
-  'opendir',
   'realpath',
   'exists',
   'access',

@@ -1,9 +1,11 @@
 import type { Results } from '../../checkers/checker.ts';
 import { createUnknownFinding } from '../../checkers/finding.ts';
 import type { HostMode } from '../../cluster/hosts/machine-host.ts';
+import { drainNodeMicrotasks } from '../../cluster/sandbox/async-sandbox.ts';
 import { getTestNodeIds, resolveFaultSchedule, type TestOptions } from '../test-options.ts';
 import type { TrialResults } from './choose-mode.ts';
-import { definesOwnInvariant, runWithTwin } from './invariant-twin.ts';
+import { definesOwnInvariant, loadInstance, runWithTwin } from './invariant-twin.ts';
+import { PrivateFiles } from './private-files.ts';
 import { runOnce, type Simulation, type SimulationOutcome } from './single-run.ts';
 
 /** The maximum numbers of nodes and of history events in a trial. */
@@ -32,22 +34,47 @@ async function compareTrials(simulation: Simulation): Promise<TrialResults> {
   const isDeterministic = repeated.history === history;
   const hasOwnInvariant = definesOwnInvariant(simulation.program);
   const mayUseTwin = canReload && hasOwnInvariant && isDeterministic;
+  const needsRealFiles =
+    mayUseTwin && !shared.hasFailed && (await failsWithPrivateFiles(simulation));
+  // Ignore the twin's checks, so that only its side effects can change the history.
+  const runBesideTwin = (trial: Simulation) =>
+    runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own }, { needsRealFiles });
   const isDisturbedByTwin =
     mayUseTwin &&
     ((await runTrial(simulation, runBesideTwin)).history !== history ||
-      (await twinChangesRecovery(simulation, seconds)));
-  return { canReload, needsIsolation, isDeterministic, hasOwnInvariant, isDisturbedByTwin };
+      (await twinChangesRecovery(simulation, seconds, needsRealFiles)));
+  return {
+    canReload,
+    needsIsolation,
+    isDeterministic,
+    hasOwnInvariant,
+    needsRealFiles,
+    isDisturbedByTwin,
+  };
 }
 
 const runShared = (trial: Simulation) => runOnce(trial, { modules: 'shared' });
 const runIsolated = (trial: Simulation) => runOnce(trial, { modules: 'isolated' });
 
-/** Ignores the twin's checks, so that only its side effects can change the history. */
-const runBesideTwin = (trial: Simulation) =>
-  runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own });
+async function failsWithPrivateFiles(simulation: Simulation): Promise<boolean> {
+  const files = new PrivateFiles();
+  const runTwinAlone = async () => {
+    const program = loadInstance(simulation);
+    await drainNodeMicrotasks(); // The module may initialize itself in a promise.
+    return !program || (await runTrial({ ...simulation, program }, runShared)).hasFailed;
+  };
+  return files
+    .run(runTwinAlone)
+    .catch(() => true)
+    .finally(() => files.close());
+}
 
 /** Restarts the nodes halfway through a trial, because they may read their files only then. */
-async function twinChangesRecovery(simulation: Simulation, trialSeconds: number): Promise<boolean> {
+async function twinChangesRecovery(
+  simulation: Simulation,
+  trialSeconds: number,
+  needsRealFiles: boolean,
+): Promise<boolean> {
   const { options } = simulation;
   const hasKills = resolveFaultSchedule(options).some(({ kind }) => kind === 'kill');
   if (!hasKills) return false;
@@ -57,7 +84,11 @@ async function twinChangesRecovery(simulation: Simulation, trialSeconds: number)
   // Ignore the invariants, which can assume that the test never stops every node.
   const mode: HostMode = { modules: 'isolated', reviewCheck: ({ views }) => ({ views }) };
   const alone = await runTrial(simulation, (trial) => runOnce(trial, mode), schedule);
-  const besideTwin = await runTrial(simulation, (trial) => runWithTwin(trial, mode), schedule);
+  const besideTwin = await runTrial(
+    simulation,
+    (trial) => runWithTwin(trial, mode, { needsRealFiles }),
+    schedule,
+  );
   return besideTwin.history !== alone.history;
 }
 
@@ -66,7 +97,7 @@ async function runTrial(
   { program, options }: Simulation,
   run: (trial: Simulation) => Promise<SimulationOutcome>,
   schedule: TestOptions['schedule'] = [],
-): Promise<{ history: string; seconds: number }> {
+): Promise<{ history: string; seconds: number; hasFailed: boolean }> {
   const { operations: _, nodeCount, ...rest } = options;
   const events: string[] = [];
   const trial: Simulation = {
@@ -78,8 +109,12 @@ async function runTrial(
       if (events.length >= TRIAL_EVENTS) running.interrupt();
     },
   };
-  const { simulatedSeconds } = await run(trial);
-  return { history: events.slice(0, TRIAL_EVENTS).join(), seconds: simulatedSeconds };
+  const { simulatedSeconds, end } = await run(trial);
+  return {
+    history: events.slice(0, TRIAL_EVENTS).join(),
+    seconds: simulatedSeconds,
+    hasFailed: end === 'failed',
+  };
 }
 
 const NONDETERMINISM_MESSAGE =

@@ -10,6 +10,7 @@ const statelessModule: TrialResults = {
   needsIsolation: false,
   isDeterministic: true,
   hasOwnInvariant: false,
+  needsRealFiles: false,
   isDisturbedByTwin: false,
 };
 

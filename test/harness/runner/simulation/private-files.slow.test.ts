@@ -23,7 +23,6 @@ const read = (path: string) => fs.readFileSync(path, 'utf8');
 const operations: Record<string, (path: string, other: string) => unknown> = {
   read,
   list: (path) => fs.readdirSync(join(path, '..')),
-  opendir: (path) => fs.opendirSync(path).closeSync(),
   'unlink the real path': (path) => fs.unlinkSync(fs.realpathSync(path)),
   exists: (path) => fs.existsSync(path),
   append: (path) => fs.appendFileSync(pathToFileURL(path), '+'),
@@ -87,11 +86,7 @@ it('a write after the private files were closed leaves no file', async () => {
 });
 
 /** Simulates an echo node with an invariant. `code` defines `onEcho`. */
-function simulateFile(
-  code: string,
-  view = '{ node: () => ({}), invariant: () => undefined }',
-  timeLimit = 1,
-) {
+function simulateFile(code: string, view = '{ node: () => ({}), invariant: () => undefined }') {
   const file = join(createDirectory(), 'node.ts');
   fs.writeFileSync(
     file,
@@ -109,7 +104,7 @@ export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, {
     node: pathToFileURL(file),
     workload: 'echo',
     nodeCount: 4,
-    timeLimit,
+    timeLimit: 1,
     rate: 10,
     seed: 1,
   });
@@ -148,43 +143,18 @@ it('simulate() quotes the error of a module whose lock file prevents a second lo
 const viewWithClass = `{ node: () => ({ box: new Box() }),
       invariant: (nodes) => nodes.every(({ box }) => box instanceof Box) ? undefined : 'no box' }`;
 
-it('a subprocess that crashes the twin causes a warning, and no false violation', async () => {
-  const warning = expect.stringMatching(/whole test.*failed: rmdir/s);
-  const count = fc.integer({ min: 1, max: 4 });
-  const node = fc.record({ crashAt: count, bugAt: fc.option(count), usesClass: fc.boolean() });
-  await fc.assert(
-    fc.asyncProperty(node, async ({ crashAt, bugAt, usesClass }) => {
-      // The trial runs have only three nodes, so they never start the subprocess.
-      const { valid, logs } = await simulateFile(
-        `import { execFileSync } from 'node:child_process';
-        class Box {}
-        const path = ${JSON.stringify(join(root, 'scratch'))};
-        const onEcho = ({ context }) => {
-          context.count = (context.count ?? 0) + 1;
-          if (context.nodeIds.length < 4 || context.count !== ${crashAt}) return;
-          fs.mkdirSync(path);
-          execFileSync('rmdir', [path], { stdio: 'pipe' });
-        };`,
-        `{ node: ({ context }) => ({ box: new Box(), count: context.count }),
-          invariant: (nodes) => nodes.some(({ box, count }) =>
-            count === ${bugAt} || (${usesClass} && !(box instanceof Box))) ? 'broken' : undefined }`,
-        2,
-      );
-      const failsBeforeCrash = bugAt !== null && bugAt < crashAt;
-      expect({ valid, warnings: logs.map(({ text }) => text) }).toEqual({
-        // After the crash, only an invariant that uses plain data can be checked.
-        valid: usesClass ? !failsBeforeCrash : bugAt === null,
-        warnings: failsBeforeCrash ? [] : [warning],
-      });
-    }),
-    {
-      numRuns: runs(8, 60),
-      examples: [
-        [{ crashAt: 3, bugAt: null, usesClass: true }],
-        [{ crashAt: 1, bugAt: 3, usesClass: false }],
-      ],
-    },
+it.each([
+  ['a subprocess', "execFileSync('ls', [path], { stdio: 'pipe' })"],
+  ['opendirSync', 'fs.opendirSync(path).closeSync()'],
+])("an invariant sees the nodes' classes if %s reads what a node wrote", async (_, use) => {
+  const { valid, logs } = await simulateFile(
+    `import { execFileSync } from 'node:child_process';
+    class Box {}
+    const path = ${JSON.stringify(join(root, 'scratch'))};
+    const onEcho = () => { fs.mkdirSync(path); ${use}; fs.rmdirSync(path); };`,
+    viewWithClass,
   );
+  expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
 
 it('the twin of a module that initializes itself in a promise has private files', async () => {
