@@ -1,6 +1,8 @@
 import { styleText } from 'node:util';
 import type { Screen, Tone } from '../../harness/results/summary/screen.ts';
 
+type Format = Parameters<typeof styleText>[0];
+
 const formats = {
   valid: ['bold', 'inverse', 'green'],
   invalid: ['bold', 'inverse', 'red'],
@@ -10,7 +12,7 @@ const formats = {
   bad: ['red'],
   doubt: ['yellow'],
   name: ['dim'],
-} as const satisfies Record<Tone, Parameters<typeof styleText>[0]>;
+} as const satisfies Record<Tone, Format>;
 
 /**
  * Standard output, with the terminal's width. Uses color unless `NO_COLOR` or `--no-color` is set.
@@ -23,13 +25,14 @@ export function createScreen(stream: NodeJS.WriteStream): Screen {
     get width() {
       return stream.isTTY ? stream.columns : undefined;
     },
-    paint: (tone, text) => (supportsColor(stream) ? styleText([...formats[tone]], text) : text),
+    paint: (tone, text) => styleFor(stream, [...formats[tone]], text),
   };
 }
 
-/** Returns whether a stream supports color. */
-export function supportsColor(stream: NodeJS.WriteStream): boolean {
-  return stream.isTTY && stream.hasColors();
+/** Styles text if its stream supports color. By default, `styleText` checks stdout instead. */
+export function styleFor(stream: NodeJS.WriteStream, format: Format, text: string): string {
+  const supportsColor = stream.isTTY && stream.hasColors();
+  return supportsColor ? styleText(format, text, { validateStream: false }) : text;
 }
 
 /** Disables color for this process and its children. */

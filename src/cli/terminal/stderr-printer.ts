@@ -1,5 +1,4 @@
-import { styleText } from 'node:util';
-import { supportsColor } from './screen.ts';
+import { styleFor } from './screen.ts';
 import type { EndpointId } from '../../node/wire/message.ts';
 
 const COLORS = ['cyan', 'magenta', 'yellow', 'green', 'blue', 'red'] as const;
@@ -11,7 +10,7 @@ export function createStderrPrinter(): (node: EndpointId, chunk: Buffer | string
     const lines = ((unfinished.get(node) ?? '') + String(chunk)).split('\n');
     unfinished.set(node, lines.pop() as string);
     const color = COLORS[Number(node.slice(1)) % COLORS.length] ?? 'cyan';
-    const name = supportsColor(process.stderr) ? styleText(color, node) : node;
+    const name = styleFor(process.stderr, color, node);
     for (const line of lines) process.stderr.write(`${name}  ${line}\n`);
   };
 }
