@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import timers from 'node:timers/promises';
 import { describe, expect, it } from '@jest/globals';
@@ -105,7 +105,7 @@ describe('promises in simulated time', () => {
   const realIoCases: [string, AnyActorLogic, RegExp][] = [
     [
       'a file',
-      createPromiseLogic(async () => String(await readFile(import.meta.filename))),
+      createPromiseLogic(async () => (await stat(import.meta.filename)).size),
       /file I\/O/,
     ],
     [
