@@ -26,7 +26,7 @@ jobs:
           cache: npm
       - run: .ci/run
 
-  # Only the default suite, because .ci/run and some slow tests need Linux.
+  # .ci/run and some slow tests need Linux, so this job adds only the slow tests of file paths.
   macos:
     runs-on: macos-latest
     timeout-minutes: 20
@@ -37,6 +37,7 @@ jobs:
           node-version: '24'
           cache: npm
       - run: npm cit
+      - run: npm run jest -- invalid-paths package-files program-source redact-paths --testPathIgnorePatterns /node_modules/
 
   slow:
     runs-on: ubuntu-latest
