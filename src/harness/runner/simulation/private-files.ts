@@ -25,6 +25,7 @@ const WRITERS: Record<string, number[]> = {
 const READERS = [
   'readFile',
   'readdir',
+  'opendir',
   'realpath',
   'exists',
   'access',

@@ -23,6 +23,7 @@ const read = (path: string) => fs.readFileSync(path, 'utf8');
 const operations: Record<string, (path: string, other: string) => unknown> = {
   read,
   list: (path) => fs.readdirSync(join(path, '..')),
+  opendir: (path) => fs.opendirSync(path).closeSync(),
   'unlink the real path': (path) => fs.unlinkSync(fs.realpathSync(path)),
   exists: (path) => fs.existsSync(path),
   append: (path) => fs.appendFileSync(pathToFileURL(path), '+'),
