@@ -102,9 +102,10 @@ async function runInLockstep(
     { loadSeed: options.seed, reviewCheck: checks.review, ...mode },
   );
   const disputed = checks.disputedViolation;
-  if (disputed) simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
-  else if (failure && outcome.end === 'completed')
+  // A twin that crashed hasn't disagreed about a later violation.
+  if (failure && !checks.twinViolation && (disputed || outcome.end === 'completed'))
     logWarning(simulation, formatStoppedWarning(failure));
+  else if (disputed) simulation.onLog?.(disputed.node, DISAGREEMENT_WARNING, 'warning');
   return outcome;
 }
 
@@ -161,12 +162,12 @@ function judge({ view }: NodeProgram, { views }: InvariantCheck): string {
 
 /** The twin's invariant checks at the current simulated time. */
 class TwinChecks {
+  twinViolation: InvariantCheck['violation'];
   #passed: InvariantCheck[] = [];
   #failed: InvariantCheck | undefined;
   /** A failure of an earlier instant that had no equal views, and that only the twin can see. */
   #overdue: InvariantCheck | undefined;
   #timeMs = 0;
-  #twinViolation: InvariantCheck['violation'];
   #reportedViolation: InvariantCheck['violation'];
 
   readonly #needsInstance: (check: InvariantCheck) => boolean;
@@ -178,8 +179,8 @@ class TwinChecks {
 
   /** The violation, if only one of the runs has had one. */
   get disputedViolation(): InvariantCheck['violation'] {
-    if (this.#twinViolation && this.#reportedViolation) return undefined;
-    return this.#twinViolation ?? this.#reportedViolation;
+    if (this.twinViolation && this.#reportedViolation) return undefined;
+    return this.twinViolation ?? this.#reportedViolation;
   }
 
   /** Forgets earlier checks, except for the last one that passed, whose views are still current. */
@@ -193,7 +194,7 @@ class TwinChecks {
   }
 
   readonly record = (check: InvariantCheck): InvariantCheck => {
-    this.#twinViolation ??= check.violation;
+    this.twinViolation ??= check.violation;
     if (hasFailed(check)) this.#failed ??= check;
     else if (!this.#failed) this.#passed.push(check);
     return check;

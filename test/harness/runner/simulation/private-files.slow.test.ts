@@ -158,6 +158,26 @@ it.each([
   expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
 
+it('a violation after the twin has crashed gets a warning that names the crash', async () => {
+  // The trial runs have only three nodes, so they never start the subprocess.
+  const { valid, logs } = await simulateFile(
+    `import { execFileSync } from 'node:child_process';
+    const path = ${JSON.stringify(join(root, 'late-scratch'))};
+    const onEcho = ({ context }) => {
+      if (context.nodeIds.length < 4) return;
+      fs.mkdirSync(path);
+      execFileSync('rmdir', [path], { stdio: 'pipe' });
+      context.isBroken = true;
+    };`,
+    `{ node: ({ context }) => ({ isBroken: context.isBroken }),
+      invariant: (nodes) => nodes.some(({ isBroken }) => isBroken) ? 'broken' : undefined }`,
+  );
+  expect([valid, logs.map(({ text }) => text)]).toEqual([
+    false,
+    [expect.stringMatching(/whole test.*failed: rmdir/s)],
+  ]);
+});
+
 it('the twin of a module that initializes itself in a promise has private files', async () => {
   const log = join(root, 'initialized');
   const { valid, history } = await simulateFile(
