@@ -11,8 +11,8 @@ export interface TrialResults {
   isDeterministic: boolean;
   /** Whether the user wrote an invariant, which can depend on the module's classes and variables. */
   hasOwnInvariant: boolean;
-  /** Whether a twin fails only with private files, for example because a subprocess reads them. */
-  needsRealFiles: boolean;
+  /** The error of a twin that fails only with private files, as when a subprocess needs them. */
+  realFilesReason: string | undefined;
   /** Whether a twin changed the history, as it can through a global variable. */
   isDisturbedByTwin: boolean;
 }

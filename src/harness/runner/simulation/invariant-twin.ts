@@ -29,6 +29,7 @@ import {
   checkTransitionInvariant,
   restoreView,
 } from '../../cluster/simulated-node/view-checks.ts';
+import type { TrialResults } from './choose-mode.ts';
 import { withImmediateReads } from './immediate-reads.ts';
 import { PrivateFiles } from './private-files.ts';
 import {
@@ -47,6 +48,9 @@ const DISAGREEMENT_WARNING =
 const formatStoppedWarning = (reason: string) =>
   `The invariant can't see the nodes' classes or module variables for the whole test. Return plain data from view.node, and use only that data in the invariant. The parallel run in which the nodes share their module failed: ${splitDescription(reason).message}`;
 
+const formatRealFilesWarning = (reason: string) =>
+  `The invariant's parallel run repeats the nodes' writes to real files. To avoid that, keep the data on the node's disk, or test the node as real processes. With private copies of the files, the run failed: ${splitDescription(reason).message}`;
+
 const ignore = () => {};
 
 type TwinFiles = Pick<PrivateFiles, 'run'>;
@@ -56,6 +60,10 @@ const REAL_FILES: TwinFiles = { run: (callback) => callback() };
 export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
   view !== undefined && hasInvariants(view) && !isPureView(validateView(view));
 
+interface TwinOptions extends Pick<TrialResults, 'realFilesReason'> {
+  isSharingHarmless?: boolean;
+}
+
 /**
  * Runs a simulation in lockstep with its twin, so that the history ends at a violation. The twin
  * completes each instant first. Unless sharing is harmless, only equal views make the twin relevant.
@@ -63,18 +71,18 @@ export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
 export async function runWithTwin(
   simulation: Simulation,
   mode: HostMode,
-  { isSharingHarmless = false, needsRealFiles = false } = {},
+  twinOptions: TwinOptions,
 ): Promise<SimulationOutcome> {
-  if (needsRealFiles) return runInLockstep(simulation, mode, REAL_FILES, isSharingHarmless);
+  if (twinOptions.realFilesReason) return runInLockstep(simulation, mode, REAL_FILES, twinOptions);
   const files = new PrivateFiles();
-  return runInLockstep(simulation, mode, files, isSharingHarmless).finally(() => files.close());
+  return runInLockstep(simulation, mode, files, twinOptions).finally(() => files.close());
 }
 
 async function runInLockstep(
   simulation: Simulation,
   mode: HostMode,
   files: TwinFiles,
-  isSharingHarmless: boolean,
+  { isSharingHarmless = false, realFilesReason }: TwinOptions,
 ): Promise<SimulationOutcome> {
   const { options, isTrial } = simulation;
   /** Why the twin ended early. */
@@ -85,6 +93,7 @@ async function runInLockstep(
     if (failure && loadInstance(simulation)) logWarning(simulation, formatStoppedWarning(failure));
     return runOnce(simulation, mode);
   }
+  if (realFilesReason) logWarning(simulation, formatRealFilesWarning(realFilesReason));
   const checks = new TwinChecks(
     (check) => isSharingHarmless && judge(program, check) !== judge(simulation.program, check),
   );

@@ -34,21 +34,21 @@ async function compareTrials(simulation: Simulation): Promise<TrialResults> {
   const isDeterministic = repeated.history === history;
   const hasOwnInvariant = definesOwnInvariant(simulation.program);
   const mayUseTwin = canReload && hasOwnInvariant && isDeterministic;
-  const needsRealFiles =
-    mayUseTwin && !shared.hasFailed && (await failsWithPrivateFiles(simulation));
+  const realFilesReason =
+    mayUseTwin && !shared.failure ? await findPrivateFilesFailure(simulation) : undefined;
   // Ignore the twin's checks, so that only its side effects can change the history.
   const runBesideTwin = (trial: Simulation) =>
-    runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own }, { needsRealFiles });
+    runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own }, { realFilesReason });
   const isDisturbedByTwin =
     mayUseTwin &&
     ((await runTrial(simulation, runBesideTwin)).history !== history ||
-      (await twinChangesRecovery(simulation, seconds, needsRealFiles)));
+      (await twinChangesRecovery(simulation, seconds, realFilesReason)));
   return {
     canReload,
     needsIsolation,
     isDeterministic,
     hasOwnInvariant,
-    needsRealFiles,
+    realFilesReason,
     isDisturbedByTwin,
   };
 }
@@ -56,16 +56,20 @@ async function compareTrials(simulation: Simulation): Promise<TrialResults> {
 const runShared = (trial: Simulation) => runOnce(trial, { modules: 'shared' });
 const runIsolated = (trial: Simulation) => runOnce(trial, { modules: 'isolated' });
 
-async function failsWithPrivateFiles(simulation: Simulation): Promise<boolean> {
+/** Runs a twin alone with private files, and returns the reason if it fails. */
+async function findPrivateFilesFailure(simulation: Simulation): Promise<string | undefined> {
   const files = new PrivateFiles();
   const runTwinAlone = async () => {
-    const program = loadInstance(simulation);
-    await drainNodeMicrotasks(); // The module may initialize itself in a promise.
-    return !program || (await runTrial({ ...simulation, program }, runShared)).hasFailed;
+    let loadFailure: string | undefined;
+    const program = loadInstance(simulation, (reason) => (loadFailure = reason));
+    // An instance has no `another`, so `runOnce` wouldn't wait for the promises that it started.
+    await drainNodeMicrotasks();
+    if (!program) return loadFailure;
+    return (await runTrial({ ...simulation, program }, runShared)).failure;
   };
   return files
     .run(runTwinAlone)
-    .catch(() => true)
+    .catch(String)
     .finally(() => files.close());
 }
 
@@ -73,7 +77,7 @@ async function failsWithPrivateFiles(simulation: Simulation): Promise<boolean> {
 async function twinChangesRecovery(
   simulation: Simulation,
   trialSeconds: number,
-  needsRealFiles: boolean,
+  realFilesReason: string | undefined,
 ): Promise<boolean> {
   const { options } = simulation;
   const hasKills = resolveFaultSchedule(options).some(({ kind }) => kind === 'kill');
@@ -86,7 +90,7 @@ async function twinChangesRecovery(
   const alone = await runTrial(simulation, (trial) => runOnce(trial, mode), schedule);
   const besideTwin = await runTrial(
     simulation,
-    (trial) => runWithTwin(trial, mode, { needsRealFiles }),
+    (trial) => runWithTwin(trial, mode, { realFilesReason }),
     schedule,
   );
   return besideTwin.history !== alone.history;
@@ -97,7 +101,7 @@ async function runTrial(
   { program, options }: Simulation,
   run: (trial: Simulation) => Promise<SimulationOutcome>,
   schedule: TestOptions['schedule'] = [],
-): Promise<{ history: string; seconds: number; hasFailed: boolean }> {
+): Promise<{ history: string; seconds: number; failure: string | undefined }> {
   const { operations: _, nodeCount, ...rest } = options;
   const events: string[] = [];
   const trial: Simulation = {
@@ -109,11 +113,11 @@ async function runTrial(
       if (events.length >= TRIAL_EVENTS) running.interrupt();
     },
   };
-  const { simulatedSeconds, end } = await run(trial);
+  const { simulatedSeconds, failure } = await run(trial);
   return {
     history: events.slice(0, TRIAL_EVENTS).join(),
     seconds: simulatedSeconds,
-    hasFailed: end === 'failed',
+    failure: failure?.problem,
   };
 }
 

@@ -144,18 +144,61 @@ it('simulate() quotes the error of a module whose lock file prevents a second lo
 const viewWithClass = `{ node: () => ({ box: new Box() }),
       invariant: (nodes) => nodes.every(({ box }) => box instanceof Box) ? undefined : 'no box' }`;
 
-it.each([
-  ['a subprocess', "execFileSync('ls', [path], { stdio: 'pipe' })"],
-  ['opendirSync', 'fs.opendirSync(path).closeSync()'],
-])("an invariant sees the nodes' classes if %s reads what a node wrote", async (_, use) => {
-  const { valid, logs } = await simulateFile(
-    `import { execFileSync } from 'node:child_process';
-    class Box {}
-    const path = ${JSON.stringify(join(root, 'scratch'))};
-    const onEcho = () => { fs.mkdirSync(path); ${use}; fs.rmdirSync(path); };`,
-    viewWithClass,
+/** Ways to use a directory that the node has just created. */
+const directoryUsers = {
+  opendirSync: 'fs.opendirSync(path).closeSync()',
+  readdirSync: 'fs.readdirSync(path)',
+  'a subprocess': "execFileSync('ls', [path], { stdio: 'pipe' })",
+};
+
+/** For each kind of invariant, a node's view and the condition for a violation. */
+const invariants = {
+  'plain data': ['{ isBroken: context.isBroken }', 'node.isBroken'],
+  'a class': [
+    '{ health: context.isBroken ? {} : new Health() }',
+    '!(node.health instanceof Health)',
+  ],
+  'a symbol': ['{ health: context.isBroken ? null : healthy }', 'node.health !== healthy'],
+  'a ghost variable': ['{ count: context.count }', 'hasBroken'],
+};
+
+it('an invariant finds exactly the injected bug, however the nodes use their files', async () => {
+  const node = fc.record({
+    user: fc.constantFrom(...Object.entries(directoryUsers)),
+    invariant: fc.constantFrom(...Object.entries(invariants)),
+    // The trial runs have three nodes, so they don't meet a bug that needs four.
+    nodesForBug: fc.constantFrom(4, 5),
+  });
+  await fc.assert(
+    fc.asyncProperty(node, async ({ user, invariant: [, [view, isViolated]], nodesForBug }) => {
+      const { valid, summary, history, logs } = await simulateFile(
+        `import { execFileSync } from 'node:child_process';
+        class Health {}
+        const healthy = Symbol('healthy');
+        let hasBroken = false;
+        const path = ${JSON.stringify(join(createDirectory(), 'scratch'))};
+        const onEcho = ({ context }) => {
+          fs.mkdirSync(path);
+          try { ${user[1]}; } finally { fs.rmdirSync(path); }
+          context.count = (context.count ?? 0) + 1;
+          if (context.count === 2 && context.nodeIds.length >= ${nodesForBug})
+            context.isBroken = hasBroken = true;
+        };`,
+        `{ node: ({ context }) => (${view}),
+          invariant: (nodes) => nodes.some((node) => ${isViolated}) ? 'broken' : undefined }`,
+      );
+      const hasBug = nodesForBug <= 4;
+      expect([valid, /invariant: broken/.test(summary)]).toEqual([!hasBug, hasBug]);
+      // The bug is in a node's second request, so the first one must succeed.
+      expect(history.some(({ type }) => type === 'ok')).toBe(true);
+      expect(logs.map(({ text }) => text)).toEqual(
+        user[0] === 'a subprocess'
+          ? [expect.stringMatching(/real files.*Command failed: ls/s)]
+          : [],
+      );
+    }),
+    { numRuns: runs(16, 150) },
   );
-  expect({ valid, logs }).toEqual({ valid: true, logs: [] });
 });
 
 it('a violation after the twin has crashed gets a warning that names the crash', async () => {
