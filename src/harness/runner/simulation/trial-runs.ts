@@ -34,8 +34,9 @@ async function compareTrials(simulation: Simulation): Promise<TrialResults> {
   const isDeterministic = repeated.history === history;
   const hasOwnInvariant = definesOwnInvariant(simulation.program);
   const mayUseTwin = canReload && hasOwnInvariant && isDeterministic;
-  const realFilesReason =
-    mayUseTwin && !shared.failure ? await findPrivateFilesFailure(simulation) : undefined;
+  const twinFailure = mayUseTwin ? await findPrivateFilesFailure(simulation) : undefined;
+  // A failure that also occurs with the real files is a bug in the node.
+  const realFilesReason = twinFailure === shared.failure ? undefined : twinFailure;
   // Ignore the twin's checks, so that only its side effects can change the history.
   const runBesideTwin = (trial: Simulation) =>
     runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own }, { realFilesReason });

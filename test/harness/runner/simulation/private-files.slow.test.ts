@@ -6,7 +6,7 @@ import { afterAll, afterEach, expect, it, jest } from '@jest/globals';
 import fc from 'fast-check';
 import { simulate } from 'maelstate/testing';
 import { PrivateFiles } from '../../../../src/harness/runner/simulation/private-files.ts';
-import { runs } from '../../../support/runs.ts';
+import { runs, some } from '../../../support/runs.ts';
 
 const root = fs.mkdtempSync(join(tmpdir(), 'private-files-'));
 afterAll(() => fs.rmSync(root, { recursive: true }));
@@ -146,60 +146,56 @@ const viewWithClass = `{ node: () => ({ box: new Box() }),
 
 /** Ways to use a directory that the node has just created. */
 const directoryUsers = {
+  'a subprocess': "execFileSync('ls', [path], { stdio: 'pipe' })",
   opendirSync: 'fs.opendirSync(path).closeSync()',
   readdirSync: 'fs.readdirSync(path)',
-  'a subprocess': "execFileSync('ls', [path], { stdio: 'pipe' })",
 };
 
 /** For each kind of invariant, a node's view and the condition for a violation. */
 const invariants = {
-  'plain data': ['{ isBroken: context.isBroken }', 'node.isBroken'],
+  'a ghost variable': ['{ count: context.count }', 'hasBroken'],
   'a class': [
     '{ health: context.isBroken ? {} : new Health() }',
     '!(node.health instanceof Health)',
   ],
   'a symbol': ['{ health: context.isBroken ? null : healthy }', 'node.health !== healthy'],
-  'a ghost variable': ['{ count: context.count }', 'hasBroken'],
+  'plain data': ['{ isBroken: context.isBroken }', 'node.isBroken'],
 };
 
-it('an invariant finds exactly the injected bug, however the nodes use their files', async () => {
-  const node = fc.record({
-    user: fc.constantFrom(...Object.entries(directoryUsers)),
-    invariant: fc.constantFrom(...Object.entries(invariants)),
-    // The trial runs have three nodes, so they don't meet a bug that needs four.
-    nodesForBug: fc.constantFrom(4, 5),
-  });
-  await fc.assert(
-    fc.asyncProperty(node, async ({ user, invariant: [, [view, isViolated]], nodesForBug }) => {
-      const { valid, summary, history, logs } = await simulateFile(
-        `import { execFileSync } from 'node:child_process';
-        class Health {}
-        const healthy = Symbol('healthy');
-        let hasBroken = false;
-        const path = ${JSON.stringify(join(createDirectory(), 'scratch'))};
-        const onEcho = ({ context }) => {
-          fs.mkdirSync(path);
-          try { ${user[1]}; } finally { fs.rmdirSync(path); }
-          context.count = (context.count ?? 0) + 1;
-          if (context.count === 2 && context.nodeIds.length >= ${nodesForBug})
-            context.isBroken = hasBroken = true;
-        };`,
-        `{ node: ({ context }) => (${view}),
-          invariant: (nodes) => nodes.some((node) => ${isViolated}) ? 'broken' : undefined }`,
-      );
-      const hasBug = nodesForBug <= 4;
-      expect([valid, /invariant: broken/.test(summary)]).toEqual([!hasBug, hasBug]);
-      // The bug is in a node's second request, so the first one must succeed.
-      expect(history.some(({ type }) => type === 'ok')).toBe(true);
-      expect(logs.map(({ text }) => text)).toEqual(
-        user[0] === 'a subprocess'
-          ? [expect.stringMatching(/real files.*Command failed: ls/s)]
-          : [],
-      );
-    }),
-    { numRuns: runs(16, 150) },
-  );
-});
+// The test has four nodes, and its trials have three.
+const nodesWithFiles = Object.entries(invariants).flatMap(([kind, [view, isViolated]]) =>
+  Object.entries(directoryUsers).flatMap(([user, use]) =>
+    [3, 4, 5].map((nodesForBug) => ({ kind, view, isViolated, user, use, nodesForBug })),
+  ),
+);
+
+it.each(some(nodesWithFiles, 15))(
+  "an invariant on $kind is right about a bug that needs $nodesForBug nodes, if $user reads a node's files",
+  async ({ view, isViolated, user, use, nodesForBug }) => {
+    const { valid, summary, history, logs } = await simulateFile(
+      `import { execFileSync } from 'node:child_process';
+      class Health {}
+      const healthy = Symbol('healthy');
+      let hasBroken = false;
+      const path = ${JSON.stringify(join(createDirectory(), 'scratch'))};
+      const onEcho = ({ context }) => {
+        fs.mkdirSync(path);
+        try { ${use}; } finally { fs.rmdirSync(path); }
+        context.count = (context.count ?? 0) + 1;
+        if (context.count === 2 && context.nodeIds.length >= ${nodesForBug})
+          context.isBroken = hasBroken = true;
+      };`,
+      `{ node: ({ context }) => (${view}),
+        invariant: (nodes) => nodes.some((node) => ${isViolated}) ? 'broken' : undefined }`,
+    );
+    const hasBug = nodesForBug <= 4;
+    expect([valid, summary.includes('invariant: broken')]).toEqual([!hasBug, hasBug]);
+    // The bug is in a node's second request, so a false alarm would end the test earlier.
+    expect(history.some(({ type }) => type === 'ok')).toBe(true);
+    const warning = expect.stringMatching(/real files.*Command failed: ls/s);
+    expect(logs.map(({ text }) => text)).toEqual(user === 'a subprocess' ? [warning] : []);
+  },
+);
 
 it('a violation after the twin has crashed gets a warning that names the crash', async () => {
   // The trial runs have only three nodes, so they never start the subprocess.
