@@ -12,7 +12,8 @@ export default {
   globalTeardown: '<rootDir>/test/support/jest/end-run.mjs',
   // Concurrent tests start clusters, which miss injected bugs if they get too little CPU time.
   maxConcurrency: 3,
-  maxWorkers: 3,
+  // One process for each large group of files. With fewer, the last group would run alone.
+  maxWorkers: 4,
   moduleNameMapper: {
     // Tests import the package's entry points from the sources, as the type checker does.
     ...Object.fromEntries(
