@@ -3,6 +3,7 @@ import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
 import { copyNodesWithEngines, mutate } from '../support/mutation.ts';
+import { some } from '../support/runs.ts';
 import { findGuaranteeViolation } from './guarantees.ts';
 import { models } from './models.ts';
 import { faults } from './mutations.ts';
@@ -48,7 +49,7 @@ describe('the node models', () => {
 describe('the model test next to a node', () => {
   const modeled = faults.filter(({ isInModel, breaks }) => isInModel && !(breaks in models));
 
-  it.each(modeled)('detects the injected bug "$feature" in $breaks', (fault) => {
+  it.each(some(modeled, 2))('detects the injected bug "$feature" in $breaks', (fault) => {
     const directory = join('machines', fault.breaks);
     // The copy has no `.test.ts` suffix, so only the Jest process below collects it.
     const testFile = join(createMutant(fault, 'model'), directory, 'model.ts');

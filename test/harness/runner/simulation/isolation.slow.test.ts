@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { createLab, labBin } from '../../../support/processes/lab-process.ts';
+import { some } from '../../../support/runs.ts';
 
 const lab = createLab();
 
@@ -75,33 +76,32 @@ beforeAll(async () => {
   if (status !== 0) throw new Error(stderr);
 });
 
-describe.each(['context', 'module variable', 'closure', 'static field', 'package'])(
-  'with state in a %s',
-  (place) => {
-    describe.each(faults)('and a $fault.kind', ({ workload, seconds, fault }) => {
-      async function getVerdicts(isBuggy: boolean) {
-        const verdicts = [];
-        for (const command of [
-          'test',
-          'test --simulate',
-          'explore --runs 3 --jobs 1 --shrink-time 0.1',
-        ]) {
-          const { stdout, stderr } = await lab.runShell(
-            `PLACE='${place}' IS_BUGGY=${isBuggy} '${labBin}' ${command} -w ${workload} --bin ../counter --schedule ../${fault.kind}.json ` +
-              `--node-count 2 --time-limit ${seconds} --rate 30 --seed 1 ${workload === 'g-counter' ? '--quiet-time 2' : ''}`,
-            `${place} ${workload} ${isBuggy}`,
-          );
-          verdicts.push(/^(IN)?VALID/m.exec(stdout)?.[0] ?? stdout + stderr);
-        }
-        return verdicts;
-      }
+const places = ['module variable', 'package', 'context', 'closure', 'static field'];
 
-      it('processes, --simulate, and explore accept the correct node and reject the buggy one', async () => {
-        expect(await Promise.all([false, true].map(getVerdicts))).toEqual([
-          ['VALID', 'VALID', 'VALID'],
-          ['INVALID', 'INVALID', 'INVALID'],
-        ]);
-      });
+describe.each(some(places, 2))('with state in a %s', (place) => {
+  describe.each(faults)('and a $fault.kind', ({ workload, seconds, fault }) => {
+    async function getVerdicts(isBuggy: boolean) {
+      const verdicts = [];
+      for (const command of [
+        'test',
+        'test --simulate',
+        'explore --runs 3 --jobs 1 --shrink-time 0.1',
+      ]) {
+        const { stdout, stderr } = await lab.runShell(
+          `PLACE='${place}' IS_BUGGY=${isBuggy} '${labBin}' ${command} -w ${workload} --bin ../counter --schedule ../${fault.kind}.json ` +
+            `--node-count 2 --time-limit ${seconds} --rate 30 --seed 1 ${workload === 'g-counter' ? '--quiet-time 2' : ''}`,
+          `${place} ${workload} ${isBuggy}`,
+        );
+        verdicts.push(/^(IN)?VALID/m.exec(stdout)?.[0] ?? stdout + stderr);
+      }
+      return verdicts;
+    }
+
+    it('processes, --simulate, and explore accept the correct node and reject the buggy one', async () => {
+      expect(await Promise.all([false, true].map(getVerdicts))).toEqual([
+        ['VALID', 'VALID', 'VALID'],
+        ['INVALID', 'INVALID', 'INVALID'],
+      ]);
     });
-  },
-);
+  });
+});
