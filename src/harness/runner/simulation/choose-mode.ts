@@ -11,7 +11,9 @@ export interface TrialResults {
   isDeterministic: boolean;
   /** Whether the user wrote an invariant, which can depend on the module's classes and variables. */
   hasOwnInvariant: boolean;
-  /** The error of a twin that fails only with private files, as when a subprocess needs them. */
+  /** Whether private files change how a twin ends, for example because a subprocess reads them. */
+  needsRealFiles: boolean;
+  /** The error of a twin that fails only with private files. */
   realFilesReason: string | undefined;
   /** Whether a twin changed the history, as it can through a global variable. */
   isDisturbedByTwin: boolean;

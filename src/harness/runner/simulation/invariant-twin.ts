@@ -60,7 +60,7 @@ const REAL_FILES: TwinFiles = { run: (callback) => callback() };
 export const definesOwnInvariant = ({ view }: NodeProgram): boolean =>
   view !== undefined && hasInvariants(view) && !isPureView(validateView(view));
 
-interface TwinOptions extends Pick<TrialResults, 'realFilesReason'> {
+interface TwinOptions extends Partial<Pick<TrialResults, 'needsRealFiles' | 'realFilesReason'>> {
   isSharingHarmless?: boolean;
 }
 
@@ -73,7 +73,7 @@ export async function runWithTwin(
   mode: HostMode,
   twinOptions: TwinOptions,
 ): Promise<SimulationOutcome> {
-  if (twinOptions.realFilesReason) return runInLockstep(simulation, mode, REAL_FILES, twinOptions);
+  if (twinOptions.needsRealFiles) return runInLockstep(simulation, mode, REAL_FILES, twinOptions);
   const files = new PrivateFiles();
   return runInLockstep(simulation, mode, files, twinOptions).finally(() => files.close());
 }

@@ -35,20 +35,22 @@ async function compareTrials(simulation: Simulation): Promise<TrialResults> {
   const hasOwnInvariant = definesOwnInvariant(simulation.program);
   const mayUseTwin = canReload && hasOwnInvariant && isDeterministic;
   const twinFailure = mayUseTwin ? await findPrivateFilesFailure(simulation) : undefined;
-  // A failure that also occurs with the real files is a bug in the node.
-  const realFilesReason = twinFailure === shared.failure ? undefined : twinFailure;
+  const needsRealFiles = twinFailure !== undefined && twinFailure !== shared.failure;
+  // If both runs fail, they may describe one bug with different paths, so don't blame the files.
+  const realFilesReason = shared.failure ? undefined : twinFailure;
   // Ignore the twin's checks, so that only its side effects can change the history.
   const runBesideTwin = (trial: Simulation) =>
-    runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own }, { realFilesReason });
+    runWithTwin(trial, { modules: 'isolated', reviewCheck: (own) => own }, { needsRealFiles });
   const isDisturbedByTwin =
     mayUseTwin &&
     ((await runTrial(simulation, runBesideTwin)).history !== history ||
-      (await twinChangesRecovery(simulation, seconds, realFilesReason)));
+      (await twinChangesRecovery(simulation, seconds, needsRealFiles)));
   return {
     canReload,
     needsIsolation,
     isDeterministic,
     hasOwnInvariant,
+    needsRealFiles,
     realFilesReason,
     isDisturbedByTwin,
   };
@@ -78,7 +80,7 @@ async function findPrivateFilesFailure(simulation: Simulation): Promise<string |
 async function twinChangesRecovery(
   simulation: Simulation,
   trialSeconds: number,
-  realFilesReason: string | undefined,
+  needsRealFiles: boolean,
 ): Promise<boolean> {
   const { options } = simulation;
   const hasKills = resolveFaultSchedule(options).some(({ kind }) => kind === 'kill');
@@ -91,7 +93,7 @@ async function twinChangesRecovery(
   const alone = await runTrial(simulation, (trial) => runOnce(trial, mode), schedule);
   const besideTwin = await runTrial(
     simulation,
-    (trial) => runWithTwin(trial, mode, { realFilesReason }),
+    (trial) => runWithTwin(trial, mode, { needsRealFiles }),
     schedule,
   );
   return besideTwin.history !== alone.history;

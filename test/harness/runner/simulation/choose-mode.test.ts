@@ -10,6 +10,7 @@ const statelessModule: TrialResults = {
   needsIsolation: false,
   isDeterministic: true,
   hasOwnInvariant: false,
+  needsRealFiles: false,
   realFilesReason: undefined,
   isDisturbedByTwin: false,
 };

@@ -193,9 +193,20 @@ it.each(some(nodesWithFiles, 15))(
     // The bug is in a node's second request, so a false alarm would end the test earlier.
     expect(history.some(({ type }) => type === 'ok')).toBe(true);
     const warning = expect.stringMatching(/real files.*Command failed: ls/s);
-    expect(logs.map(({ text }) => text)).toEqual(user === 'a subprocess' ? [warning] : []);
+    expect(logs.map(({ text }) => text)).toEqual(
+      user === 'a subprocess' && nodesForBug > 3 ? [warning] : [],
+    );
   },
 );
+
+it("a node's own file error gets no warning about private files", async () => {
+  const path = JSON.stringify(join(root, 'file-error'));
+  const { valid, summary, logs } = await simulateFile(
+    `const onEcho = () => { fs.mkdirSync(${path}, { recursive: true }); fs.writeFileSync(${path} + '/missing/state', ''); };`,
+  );
+  expect([valid, summary]).toEqual([false, expect.stringContaining('ENOENT')]);
+  expect(logs.filter(({ text }) => text.includes('parallel run'))).toEqual([]);
+});
 
 it('a violation after the twin has crashed gets a warning that names the crash', async () => {
   // The trial runs have only three nodes, so they never start the subprocess.
