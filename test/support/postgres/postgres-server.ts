@@ -1,6 +1,7 @@
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { chownSync, existsSync, mkdtempSync, readdirSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -153,7 +154,8 @@ export class PostgresServer {
 
   async stop(): Promise<void> {
     await this.crash();
-    rmSync(this.#directory, { recursive: true, force: true });
+    // Deleting the files synchronously would stall the proxies of concurrent tests.
+    await rm(this.#directory, { recursive: true, force: true });
   }
 
   /** Changes a setting for all sessions, including open ones. */
