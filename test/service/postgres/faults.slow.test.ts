@@ -134,12 +134,16 @@ async function inject(
   }
   const countStarts = () => deployment.getJobStarts(WITNESS).length;
   const [startsBefore, launchesBefore] = [countStarts(), deployment.launchCount];
+  const stallsBefore = deployment.stallCount;
   const startedAt = Date.now();
-  const takeovers = await run(scene);
+  const causedTakeovers = await run(scene);
   deployment.note('the cause is gone');
   await expectRecovery(scene, hasShards);
-  await workload.expectWatchers({ mayHaveGaps: !isGraceful });
-  if (keepsLimits) calls?.expectWithinLimit(startedAt);
+  // A stall on a loaded host is another fault: no process can reach the database.
+  const stalls = deployment.stallCount - stallsBefore;
+  const takeovers = causedTakeovers + stalls;
+  await workload.expectWatchers({ mayHaveGaps: !isGraceful || stalls > 0 });
+  if (keepsLimits && stalls === 0) calls?.expectWithinLimit(startedAt);
   // A shard can also move whenever a process joins or comes back.
   const moves = hasShards ? takeovers + deployment.launchCount - launchesBefore : 0;
   expect(countStarts() - startsBefore).toBeLessThanOrEqual(takeovers + moves);
@@ -193,7 +197,7 @@ describeOnPostgres('a service on PostgreSQL', () => {
         await runFaults(deployment, variant);
       } catch (error) {
         const injected = deployment.log.match(/(?<=FAULT: ).*/g)?.join(', ');
-        const text = `SEED=${SEED} failed after: ${injected}\nEnd of store/postgres-${logName}.log:\n${deployment.log.slice(-1500)}`;
+        const text = `SEED=${SEED} failed after: ${injected}\n${error}\nEnd of store/postgres-${logName}.log:\n${deployment.log.slice(-1500)}`;
         throw new Error(text, { cause: error });
       } finally {
         await deployment.stop(logName);
