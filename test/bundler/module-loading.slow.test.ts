@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { ServiceProcess } from '../support/nats/service-process.ts';
 import { createLab } from '../support/processes/lab-process.ts';
+import { some } from '../support/runs.ts';
 
 const { folder: directory, run } = createLab();
 const lab = (command: string) => run(command.split(' '));
@@ -65,7 +66,7 @@ describe('a module that logs while it loads', () => {
   );
 });
 
-test.each(['build', 'run', 'diagram'])(
+test.each(some(['build', 'run', 'diagram'], 1))(
   '%s names the file that has a top-level await',
   async (command) => {
     write('settings.ts', 'export const settings = await Promise.resolve({});');
@@ -134,7 +135,7 @@ describe.each(['source', 'built'])('maelstate run with a %s file', (kind) => {
     expect(body.context.isKnown).toBe(true);
   }, 120_000);
 
-  test.each(['the parent', 'the children', 'both'])(
+  test.each(some(['both', 'the parent', 'the children'], 1))(
     'hosts a machine that calls fast() on %s',
     async (part) => {
       const [parent, child] = ['the children', 'the parent'].map((other) =>

@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { runs } from '../support/runs.ts';
+import { runs, some } from '../support/runs.ts';
 
 const campaign = join(import.meta.dirname, '../campaigns/kill.mjs');
 
-it.each(['g-counter', 'broadcast', 'lin-kv'])(
+it.each(some(['broadcast', 'lin-kv', 'g-counter'], 2))(
   '%s neither loses nor duplicates acknowledged writes when its processes are killed',
   (node) => {
     const { status, stdout } = spawnSync(process.execPath, [campaign], {

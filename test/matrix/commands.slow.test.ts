@@ -62,7 +62,7 @@ describe('real processes', () => {
   }
 
   // Raft needs enough CPU time to elect a leader, so these don't run concurrently.
-  it.each(some(rows.filter(isBuilt), 3))('$name passes its workload', async (row) => {
+  it.each(some(rows.filter(isBuilt), 1))('$name passes its workload', async (row) => {
     expect(await runWorkload(row)).toMatch(/^VALID/m);
   });
 

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from '@jest/globals';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
 import { createLab, labBin } from '../../support/processes/lab-process.ts';
+import { some } from '../../support/runs.ts';
 
 const lab = createLab();
 const root = join(import.meta.dirname, '../../..');
@@ -41,16 +42,21 @@ describe('a write to stdout', () => {
      console.log((await simulate({ node, workload: 'echo', timeLimit: 1 })).summary);`,
   );
 
-  it.each([
-    ['process.stdout.write(text)', true],
-    ['writeSync(1, text)', true],
-    ['fs.appendFileSync(1, text)', true],
-    ['console.log(text); fs.write(1, text, () => {})', true],
-    [
-      'console.log(text); console.table([1]); console._stdout.write(text); writeSync(2, text)',
-      false,
-    ],
-  ])('gets a warning exactly if it corrupts the output of a process: %s', async (code, fails) => {
+  it.each(
+    some(
+      [
+        ['process.stdout.write(text)', true],
+        [
+          'console.log(text); console.table([1]); console._stdout.write(text); writeSync(2, text)',
+          false,
+        ],
+        ['writeSync(1, text)', true],
+        ['fs.appendFileSync(1, text)', true],
+        ['console.log(text); fs.write(1, text, () => {})', true],
+      ],
+      2,
+    ),
+  )('gets a warning exactly if it corrupts the output of a process: %s', async (code, fails) => {
     writeNode(String.raw`import fs, { writeSync } from 'node:fs'; const text = 'hello\n';`, code);
     expect((await run(test)).stdout.includes('a line that is not JSON')).toBe(fails);
     for (const { status, stdout } of [
@@ -83,13 +89,18 @@ it('many simulated nodes can add process listeners, and the limit stays the same
   });
 });
 
-it.each([
-  ['Promise.resolve().then(() => {})', 'promise'],
-  ['queueMicrotask(() => {})', 'queueMicrotask'],
-  ["new PassThrough().write('a', () => {})", 'nextTick'],
-  ["stat('.', () => {})", 'file I/O'],
-  ['setTimeout(() => {}, 1)', 'setTimeout'],
-])('verify names the kind and the line of %s', async (code, kind) => {
+it.each(
+  some(
+    [
+      ['Promise.resolve().then(() => {})', 'promise'],
+      ['queueMicrotask(() => {})', 'queueMicrotask'],
+      ["new PassThrough().write('a', () => {})", 'nextTick'],
+      ["stat('.', () => {})", 'file I/O'],
+      ['setTimeout(() => {}, 1)', 'setTimeout'],
+    ],
+    2,
+  ),
+)('verify names the kind and the line of %s', async (code, kind) => {
   writeNode("import { stat } from 'node:fs'; import { PassThrough } from 'node:stream';", code);
   expect((await run('verify --node-count 1')).stderr).toMatch(
     new RegExp(`${kind}.*node\\.ts:2\\)`),
@@ -155,22 +166,27 @@ it.each([
   );
   write('tries-os.cjs', "try { exports.end = require('node:os').EOL; } catch {}");
 
-  it.each([
-    ["import { end } from './needs-os.cjs';", 'node:os'],
-    ["const end = Buffer.from('a');", 'Buffer'],
-    ["const end = process.on('exit', () => {});", 'process.on'],
-    ["import { end } from './prefers-os.cjs';", undefined],
-    ["const end = typeof window === 'object' && [location.search, history.length];", undefined],
-    [
-      "const end = typeof window === 'object' && [localStorage.clear(), localStorage.setItem('a', 1), window.localStorage.getItem('a').length, window.addEventListener('error', () => {})];",
-      undefined,
-    ],
-    ["import { end } from './tries-os.cjs';", undefined],
-    [
-      'const end = [new Headers(), crypto.randomUUID(), new TextEncoder(), process.env.A];',
-      undefined,
-    ],
-  ])('warns exactly if the page cannot start: %s', async (code, cause) => {
+  it.each(
+    some(
+      [
+        ["import { end } from './needs-os.cjs';", 'node:os'],
+        ["import { end } from './prefers-os.cjs';", undefined],
+        ["const end = Buffer.from('a');", 'Buffer'],
+        ["const end = process.on('exit', () => {});", 'process.on'],
+        ["const end = typeof window === 'object' && [location.search, history.length];", undefined],
+        [
+          "const end = typeof window === 'object' && [localStorage.clear(), localStorage.setItem('a', 1), window.localStorage.getItem('a').length, window.addEventListener('error', () => {})];",
+          undefined,
+        ],
+        ["import { end } from './tries-os.cjs';", undefined],
+        [
+          'const end = [new Headers(), crypto.randomUUID(), new TextEncoder(), process.env.A];',
+          undefined,
+        ],
+      ],
+      3,
+    ),
+  )('warns exactly if the page cannot start: %s', async (code, cause) => {
     writeNode(code, 'console.log(end);');
     expect(await run('play -o page.html')).toMatchObject({
       status: 0,
@@ -204,11 +220,16 @@ it('verify accepts a module variable that changes only the order of a final read
   expect(await run('verify --node-count 1 --operations 2', 'g-set')).toMatchObject({ status: 0 });
 });
 
-it.each([
-  `readFile('package.json', 'utf8').then(JSON.parse)`,
-  `promisify(fs.readFile)('node.ts')`,
-  `fs.promises.readFile('absent').catch(({ code }) => code === 'ENOENT')`,
-])('a simulated node gets the result of %s from its module', async (read) => {
+it.each(
+  some(
+    [
+      `readFile('package.json', 'utf8').then(JSON.parse)`,
+      `promisify(fs.readFile)('node.ts')`,
+      `fs.promises.readFile('absent').catch(({ code }) => code === 'ENOENT')`,
+    ],
+    1,
+  ),
+)('a simulated node gets the result of %s from its module', async (read) => {
   writeNode(
     `import fs from 'node:fs'; import { readFile } from 'node:fs/promises'; import { promisify } from 'node:util';
      let result; ${read}.then((value) => (result = value));`,

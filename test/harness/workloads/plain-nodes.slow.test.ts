@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { createLab } from '../../support/processes/lab-process.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
+import { isThorough } from '../../support/runs.ts';
 
 const { run } = createLab();
 const nodes = join(import.meta.dirname, '../nodes');
@@ -47,8 +48,13 @@ const cases: Case[] = [
   ['txn-rw-register', 'transactions', 'invents', 1, /\b999\b/],
 ];
 
+/** The smallest size runs one correct node and one faulty node for each workload. */
+const selectedCases = cases.filter(
+  (row) => isThorough || row === cases.find((other) => other[0] === row[0] && other[3] === row[3]),
+);
+
 describe('plain node processes that use the Maelstrom services', () => {
-  it.concurrent.each(cases)(
+  it.concurrent.each(selectedCases)(
     '%s with the %s node and bug %s exits with code %d',
     async (workload, node, fault, status, expectedOutput) => {
       const args = ['test', '--strict', '-w', workload, '--bin', join(nodes, node)];

@@ -6,6 +6,7 @@ import { Recording } from '../../../src/web/inspect/recording/recording.ts';
 import { ReorderBuffer } from '../../../src/web/inspect/recording/reorder-buffer.ts';
 import { findFreePort } from '../../support/free-port.ts';
 import { createLab } from '../../support/processes/lab-process.ts';
+import { some } from '../../support/runs.ts';
 
 const lab = createLab();
 const machines = join(import.meta.dirname, '../../../machines');
@@ -82,11 +83,9 @@ async function record([workload, bin]: readonly [string, string], flags: string)
 
 describe('the inspector shows the messages that the journal has as delivered and lost', () => {
   describe.each(['one-way messages', 'rpc', 'call'] as const)('for %s', (kind) => {
-    it.concurrent.each([
-      '--simulate',
-      `--simulate ${partitions}`,
-      `--simulate --latency 100 ${partitions}`,
-    ])('with %s', async (flags) => {
+    it.concurrent.each(
+      some(['--simulate', `--simulate ${partitions}`, `--simulate --latency 100 ${partitions}`], 2),
+    )('with %s', async (flags) => {
       const { shown, expected, hasLoss } = await record(nodes[kind], flags);
       expect(shown).toEqual(expected);
       expect(hasLoss).toBe(flags.includes('partition'));

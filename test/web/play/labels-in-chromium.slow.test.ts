@@ -29,7 +29,7 @@ const sevenNodeScenario = '6|start+7;pass+50;deliver;ask+n0+write+x+7;deliver;pa
         ['lin-kv', 'lin-kv', 1280, 800, true],
         ['lin-kv', 'lin-kv', 1920, 1080, false],
       ],
-      2,
+      1,
     ),
   )(
     'do not overlap in any step of any scenario (%s, %s, %d × %d px, large: %s)',
