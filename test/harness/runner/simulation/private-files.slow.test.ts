@@ -208,25 +208,33 @@ it("a node's own file error gets no warning about private files", async () => {
   expect(logs.filter(({ text }) => text.includes('parallel run'))).toEqual([]);
 });
 
-it('a violation after the twin has crashed gets a warning that names the crash', async () => {
-  // The trial runs have only three nodes, so they never start the subprocess.
-  const { valid, logs } = await simulateFile(
-    `import { execFileSync } from 'node:child_process';
-    const path = ${JSON.stringify(join(root, 'late-scratch'))};
-    const onEcho = ({ context }) => {
-      if (context.nodeIds.length < 4) return;
-      fs.mkdirSync(path);
-      execFileSync('rmdir', [path], { stdio: 'pipe' });
-      context.isBroken = true;
-    };`,
-    `{ node: ({ context }) => ({ isBroken: context.isBroken }),
-      invariant: (nodes) => nodes.some(({ isBroken }) => isBroken) ? 'broken' : undefined }`,
-  );
-  expect([valid, logs.map(({ text }) => text)]).toEqual([
-    false,
-    [expect.stringMatching(/whole test.*failed: rmdir/s)],
-  ]);
-});
+it.each(Object.entries(invariants))(
+  'an invariant on %s gets a warning that names the crash if the twin fails after the trials',
+  async (kind, [view, isViolated]) => {
+    // The trial runs have only three nodes, so they never start the subprocess.
+    const { valid, logs } = await simulateFile(
+      `import { execFileSync } from 'node:child_process';
+      class Health {}
+      const healthy = Symbol('healthy');
+      let hasBroken = false;
+      const path = ${JSON.stringify(join(createDirectory(), 'scratch'))};
+      const onEcho = ({ context }) => {
+        if (context.nodeIds.length < 4) return;
+        fs.mkdirSync(path);
+        execFileSync('rmdir', [path], { stdio: 'pipe' });
+        context.isBroken = hasBroken = true;
+      };`,
+      `{ node: ({ context }) => (${view}),
+        invariant: (nodes) => nodes.some((node) => ${isViolated}) ? 'broken' : undefined }`,
+    );
+    expect(logs.map(({ text }) => text)).toEqual([
+      expect.stringMatching(/whole test.*failed: rmdir/s),
+    ]);
+    // Only plain data needs no twin, so the bug can go unnoticed with the other kinds.
+    const mustFindBug = kind === 'plain data';
+    expect(mustFindBug && valid).toBe(false);
+  },
+);
 
 it('the twin of a module that initializes itself in a promise has private files', async () => {
   const log = join(root, 'initialized');
