@@ -41,9 +41,11 @@ jobs:
 
   slow:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier releases.
       - uses: actions/setup-node@v6
         with:
           node-version: '24'
@@ -51,6 +53,8 @@ jobs:
       # The runner includes a browser. The cluster, PostgreSQL, and alert tests are skipped without these packages.
       - run: sudo apt-get update && sudo apt-get install -y nats-server pgbouncer postgresql prometheus
       - run: npm ci
+      - run: .ci/build-releases "$RUNNER_TEMP/releases"
       - run: npm run test:slow
         env:
+          RELEASES: ${{ runner.temp }}/releases
           CHROMIUM_BIN: /usr/bin/google-chrome
