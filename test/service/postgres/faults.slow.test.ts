@@ -124,6 +124,9 @@ async function inject(
 ): Promise<void> {
   const { deployment, workload, calls } = scene;
   const { entry, run, keepsLimits, isGraceful } = fault;
+  // A stall on a loaded host is another fault: no process can reach the database.
+  const stallsBefore = deployment.stallCount;
+  const countStalls = () => deployment.stallCount - stallsBefore;
   if (deployment.processes.some(({ build }) => build.entry !== entry)) {
     // Each entry point compiles the machine differently, so with shards, returning to one would be a rollback.
     const { version } = (deployment.processes[0] as ServiceProcess).build;
@@ -134,16 +137,13 @@ async function inject(
   }
   const countStarts = () => deployment.getJobStarts(WITNESS).length;
   const [startsBefore, launchesBefore] = [countStarts(), deployment.launchCount];
-  const stallsBefore = deployment.stallCount;
   const startedAt = Date.now();
   const causedTakeovers = await run(scene);
   deployment.note('the cause is gone');
   await expectRecovery(scene, hasShards);
-  // A stall on a loaded host is another fault: no process can reach the database.
-  const stalls = deployment.stallCount - stallsBefore;
-  const takeovers = causedTakeovers + stalls;
-  await workload.expectWatchers({ mayHaveGaps: !isGraceful || stalls > 0 });
-  if (keepsLimits && stalls === 0) calls?.expectWithinLimit(startedAt);
+  await workload.expectWatchers({ mayHaveGaps: !isGraceful || countStalls() > 0 });
+  if (keepsLimits && countStalls() === 0) calls?.expectWithinLimit(startedAt);
+  const takeovers = causedTakeovers + countStalls();
   // A shard can also move whenever a process joins or comes back.
   const moves = hasShards ? takeovers + deployment.launchCount - launchesBefore : 0;
   expect(countStarts() - startsBefore).toBeLessThanOrEqual(takeovers + moves);
