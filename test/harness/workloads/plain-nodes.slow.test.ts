@@ -48,7 +48,7 @@ const cases: Case[] = [
   ['txn-rw-register', 'transactions', 'invents', 1, /\b999\b/],
 ];
 
-/** The smallest size runs one correct node and one faulty node for each workload. */
+/** The smallest size runs the first passing and the first failing case of each workload. */
 const selectedCases = cases.filter(
   (row) => isThorough || row === cases.find((other) => other[0] === row[0] && other[3] === row[3]),
 );
