@@ -11,6 +11,9 @@ export const BUILT_NODE_MARKER = '// A node, built by maelstate:';
 /** Starts the next line, which lists the bundled files relative to the module's directory, as JSON. */
 export const SOURCE_FILES_MARKER = '// Source files:';
 
+/** The fourth line of a built node for which `NodeProgram.canBypassFs` is true. */
+export const FS_BYPASS_MARKER = '// Can access files without node:fs';
+
 /** Number of bytes to read when looking for the shebang and the marker. */
 const HEAD_BYTES = 256;
 

@@ -11,7 +11,7 @@ export interface TrialResults {
   isDeterministic: boolean;
   /** Whether the user wrote an invariant, which can depend on the module's classes and variables. */
   hasOwnInvariant: boolean;
-  /** Whether private files change how a twin ends, for example because a subprocess reads them. */
+  /** Whether the nodes can bypass `fs`, or private files change how a twin's trial ends. */
   needsRealFiles: boolean;
   /** The error of a twin that fails only with private files. */
   realFilesReason: string | undefined;

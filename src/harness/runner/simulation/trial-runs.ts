@@ -35,7 +35,10 @@ async function compareTrials(simulation: Simulation): Promise<TrialResults> {
   const hasOwnInvariant = definesOwnInvariant(simulation.program);
   const mayUseTwin = canReload && hasOwnInvariant && isDeterministic;
   const twinFailure = mayUseTwin ? await findPrivateFilesFailure(simulation) : undefined;
-  const needsRealFiles = twinFailure !== undefined && twinFailure !== shared.failure;
+  // Only `fs` sees private files, and a node may first bypass it long after the trials.
+  const { canBypassFs = false } = simulation.program;
+  const needsRealFiles =
+    canBypassFs || (twinFailure !== undefined && twinFailure !== shared.failure);
   // If both runs fail, they may describe one bug with different paths, so don't blame the files.
   const realFilesReason = shared.failure ? undefined : twinFailure;
   // Ignore the twin's checks, so that only its side effects can change the history.

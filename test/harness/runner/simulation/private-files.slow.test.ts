@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -173,7 +174,7 @@ it.each(some(nodesWithFiles, 15))(
   "an invariant on $kind is right about a bug that needs $nodesForBug nodes, if $user reads a node's files",
   async ({ view, isViolated, user, use, nodesForBug }) => {
     const { valid, summary, history, logs } = await simulateFile(
-      `import { execFileSync } from 'node:child_process';
+      `${user === 'a subprocess' ? "import { execFileSync } from 'node:child_process';" : ''}
       class Health {}
       const healthy = Symbol('healthy');
       let hasBroken = false;
@@ -208,31 +209,74 @@ it("a node's own file error gets no warning about private files", async () => {
   expect(logs.filter(({ text }) => text.includes('parallel run'))).toEqual([]);
 });
 
-it.each(Object.entries(invariants))(
-  'an invariant on %s gets a warning that names the crash if the twin fails after the trials',
-  async (kind, [view, isViolated]) => {
-    // The trial runs have only three nodes, so they never start the subprocess.
-    const { valid, logs } = await simulateFile(
-      `import { execFileSync } from 'node:child_process';
-      class Health {}
-      const healthy = Symbol('healthy');
-      let hasBroken = false;
-      const path = ${JSON.stringify(join(createDirectory(), 'scratch'))};
-      const onEcho = ({ context }) => {
-        if (context.nodeIds.length < 4) return;
-        fs.mkdirSync(path);
-        execFileSync('rmdir', [path], { stdio: 'pipe' });
-        context.isBroken = hasBroken = true;
-      };`,
-      `{ node: ({ context }) => (${view}),
-        invariant: (nodes) => nodes.some((node) => ${isViolated}) ? 'broken' : undefined }`,
-    );
+/** Ways to use the directory `path` without `fs`, as a module's imports and a statement. */
+const fsBypasses = {
+  'a subprocess': [
+    "import { execFileSync } from 'node:child_process';",
+    "execFileSync('ls', [path], { stdio: 'pipe' })",
+  ],
+  "a package's subprocess": ["import { list } from 'lister';", 'list(path)'],
+  ...(isBuiltin('node:sqlite') && {
+    SQLite: [
+      "import { DatabaseSync } from 'node:sqlite';",
+      "new DatabaseSync(path + '/db').close()",
+    ],
+  }),
+};
+
+fs.mkdirSync(join(root, 'node_modules/lister'), { recursive: true });
+fs.writeFileSync(
+  join(root, 'node_modules/lister/index.js'),
+  `exports.list = (path) => require('child_process').execFileSync('ls', [path], { stdio: 'pipe' });`,
+);
+
+/** Simulates a node that uses files only in the test itself, because its trials have three nodes. */
+function simulateLateUse([imports, use]: string[], [view, isViolated]: string[], hasBug: boolean) {
+  return simulateFile(
+    `${imports}
+    class Health {}
+    const healthy = Symbol('healthy');
+    let hasBroken = false;
+    const parent = ${JSON.stringify(createDirectory())}, path = parent + '/scratch';
+    const onEcho = ({ context }) => {
+      if (context.nodeIds.length < 4) return;
+      fs.mkdirSync(path);
+      try { ${use}; } finally { fs.rmSync(path, { recursive: true }); }
+      context.count = (context.count ?? 0) + 1;
+      context.isBroken = hasBroken = ${hasBug};
+    };`,
+    `{ node: ({ context }) => (${view}),
+      invariant: (nodes) => nodes.some((node) => ${isViolated}) ? 'broken' : undefined }`,
+  );
+}
+
+const lateBypasses = Object.entries(invariants).flatMap(([kind, invariant]) =>
+  Object.entries(fsBypasses).flatMap(([user, bypass]) =>
+    [true, false].map((hasBug) => ({ kind, invariant, user, bypass, hasBug })),
+  ),
+);
+
+it.each(some(lateBypasses, 6))(
+  "an invariant on $kind is right if $user first reads a node's files after the trials (bug: $hasBug)",
+  async ({ invariant, bypass, hasBug }) => {
+    const { valid, summary, logs } = await simulateLateUse(bypass, invariant, hasBug);
+    expect([valid, summary.includes('invariant: broken'), logs]).toEqual([!hasBug, hasBug, []]);
+  },
+);
+
+it.each([true, false])(
+  'an invariant on plain data is right and gets a warning if its twin crashes after the trials (bug: %s)',
+  async (hasBug) => {
+    // `opendirSync` omits the private copy of `path` from its real parent.
+    const findPath = `const entries = fs.opendirSync(parent);
+      let entry; do entry = entries.readSync(); while (entry && entry.name !== 'scratch');
+      entries.closeSync();
+      if (!entry) throw new Error('no scratch')`;
+    const { valid, logs } = await simulateLateUse(['', findPath], invariants['plain data'], hasBug);
+    expect(valid).toBe(!hasBug);
     expect(logs.map(({ text }) => text)).toEqual([
-      expect.stringMatching(/whole test.*failed: rmdir/s),
+      expect.stringMatching(/whole test.*failed: .*no scratch/s),
     ]);
-    // Only plain data needs no twin, so the bug can go unnoticed with the other kinds.
-    const mustFindBug = kind === 'plain data';
-    expect(mustFindBug && valid).toBe(false);
   },
 );
 
