@@ -34,9 +34,10 @@ async function compareTrials(simulation: Simulation): Promise<TrialResults> {
   const isDeterministic = repeated.history === history;
   const hasOwnInvariant = definesOwnInvariant(simulation.program);
   const mayUseTwin = canReload && hasOwnInvariant && isDeterministic;
-  const twinFailure = mayUseTwin ? await findPrivateFilesFailure(simulation) : undefined;
   // Only `fs` sees private files, and a node may first bypass it long after the trials.
   const { canBypassFs = false } = simulation.program;
+  const twinFailure =
+    mayUseTwin && !canBypassFs ? await findPrivateFilesFailure(simulation) : undefined;
   const needsRealFiles =
     canBypassFs || (twinFailure !== undefined && twinFailure !== shared.failure);
   // If both runs fail, they may describe one bug with different paths, so don't blame the files.

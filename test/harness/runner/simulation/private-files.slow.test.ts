@@ -145,8 +145,15 @@ it('simulate() quotes the error of a module whose lock file prevents a second lo
 const viewWithClass = `{ node: () => ({ box: new Box() }),
       invariant: (nodes) => nodes.every(({ box }) => box instanceof Box) ? undefined : 'no box' }`;
 
+/** Fails with private files, because `opendirSync` omits the copy of `path` from its real parent. */
+const findInParent = `const entries = fs.opendirSync(path.slice(0, -'/scratch'.length));
+  let entry; do entry = entries.readSync(); while (entry && entry.name !== 'scratch');
+  entries.closeSync();
+  if (!entry) throw new Error('no scratch')`;
+
 /** Ways to use a directory that the node has just created. */
 const directoryUsers = {
+  'opendirSync on the parent': findInParent,
   'a subprocess': "execFileSync('ls', [path], { stdio: 'pipe' })",
   opendirSync: 'fs.opendirSync(path).closeSync()',
   readdirSync: 'fs.readdirSync(path)',
@@ -193,9 +200,9 @@ it.each(some(nodesWithFiles, 15))(
     expect([valid, summary.includes('invariant: broken')]).toEqual([!hasBug, hasBug]);
     // The bug is in a node's second request, so a false alarm would end the test earlier.
     expect(history.some(({ type }) => type === 'ok')).toBe(true);
-    const warning = expect.stringMatching(/real files.*Command failed: ls/s);
+    const warning = expect.stringMatching(/real files.*no scratch/s);
     expect(logs.map(({ text }) => text)).toEqual(
-      user === 'a subprocess' && nodesForBug > 3 ? [warning] : [],
+      use === findInParent && nodesForBug > 3 ? [warning] : [],
     );
   },
 );
@@ -237,7 +244,7 @@ function simulateLateUse([imports, use]: string[], [view, isViolated]: string[],
     class Health {}
     const healthy = Symbol('healthy');
     let hasBroken = false;
-    const parent = ${JSON.stringify(createDirectory())}, path = parent + '/scratch';
+    const path = ${JSON.stringify(join(createDirectory(), 'scratch'))};
     const onEcho = ({ context }) => {
       if (context.nodeIds.length < 4) return;
       fs.mkdirSync(path);
@@ -267,12 +274,11 @@ it.each(some(lateBypasses, 6))(
 it.each([true, false])(
   'an invariant on plain data is right and gets a warning if its twin crashes after the trials (bug: %s)',
   async (hasBug) => {
-    // `opendirSync` omits the private copy of `path` from its real parent.
-    const findPath = `const entries = fs.opendirSync(parent);
-      let entry; do entry = entries.readSync(); while (entry && entry.name !== 'scratch');
-      entries.closeSync();
-      if (!entry) throw new Error('no scratch')`;
-    const { valid, logs } = await simulateLateUse(['', findPath], invariants['plain data'], hasBug);
+    const { valid, logs } = await simulateLateUse(
+      ['', findInParent],
+      invariants['plain data'],
+      hasBug,
+    );
     expect(valid).toBe(!hasBug);
     expect(logs.map(({ text }) => text)).toEqual([
       expect.stringMatching(/whole test.*failed: .*no scratch/s),
@@ -290,6 +296,16 @@ it('the twin of a module that initializes itself in a promise has private files'
   );
   expect(valid).toBe(true);
   expect(read(log)).toHaveLength(history.filter(({ type }) => type === 'ok').length);
+});
+
+it('a node can remove what its subprocess created', async () => {
+  const path = join(root, 'created');
+  const { valid, logs } = await simulateFile(
+    `import { execFileSync } from 'node:child_process';
+    const path = ${JSON.stringify(path)};
+    const onEcho = () => { execFileSync('mkdir', [path], { stdio: 'pipe' }); fs.rmdirSync(path); };`,
+  );
+  expect([valid, logs, fs.existsSync(path)]).toEqual([true, [], false]);
 });
 
 it('a view can use a subprocess that reads what the module wrote', async () => {
