@@ -11,8 +11,8 @@ export const BUILT_NODE_MARKER = '// A node, built by maelstate:';
 /** Starts the next line, which lists the bundled files relative to the module's directory, as JSON. */
 export const SOURCE_FILES_MARKER = '// Source files:';
 
-/** The fourth line of a built node for which `NodeProgram.canBypassFs` is true. */
-export const FS_BYPASS_MARKER = '// Can access files without node:fs';
+/** The line after that, if it is true of the user's code and its packages. Older builds lack it. */
+export const FS_ONLY_MARKER = '// Imports neither node:child_process nor node:sqlite';
 
 /** Number of bytes to read when looking for the shebang and the marker. */
 const HEAD_BYTES = 256;
@@ -77,6 +77,9 @@ export function readBuiltNodeSourceFiles(bin: string, folder: string): string[] 
   const files: string[] = JSON.parse(line.slice(SOURCE_FILES_MARKER.length));
   return files.map((file) => join(folder, file));
 }
+
+/** Returns whether the code of a built node may access files without `node:fs`. */
+export const canBypassFs = (code: string): boolean => !code.split('\n', 4).includes(FS_ONLY_MARKER);
 
 /**
  * Returns the import specifier for `module` relative to the node's directory, such as

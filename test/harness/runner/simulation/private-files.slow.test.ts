@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { afterAll, afterEach, expect, it, jest } from '@jest/globals';
 import fc from 'fast-check';
 import { simulate } from 'maelstate/testing';
 import { PrivateFiles } from '../../../../src/harness/runner/simulation/private-files.ts';
+import { CURRENT_RELEASE, findRelease } from '../../../support/releases.ts';
 import { runs, some } from '../../../support/runs.ts';
 
 const root = fs.mkdtempSync(join(tmpdir(), 'private-files-'));
@@ -88,7 +90,11 @@ it('a write after the private files were closed leaves no file', async () => {
 });
 
 /** Simulates an echo node with an invariant. `code` defines `onEcho`. */
-function simulateFile(code: string, view = '{ node: () => ({}), invariant: () => undefined }') {
+function simulateFile(
+  code: string,
+  view = '{ node: () => ({}), invariant: () => undefined }',
+  build = (file: string) => file,
+) {
   const file = join(createDirectory(), 'node.ts');
   fs.writeFileSync(
     file,
@@ -103,7 +109,7 @@ export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, {
 });`,
   );
   return simulate({
-    node: pathToFileURL(file),
+    node: pathToFileURL(build(file)),
     workload: 'echo',
     nodeCount: 4,
     timeLimit: 1,
@@ -238,7 +244,12 @@ fs.writeFileSync(
 );
 
 /** Simulates a node that uses files only in the test itself, because its trials have three nodes. */
-function simulateLateUse([imports, use]: string[], [view, isViolated]: string[], hasBug: boolean) {
+function simulateLateUse(
+  [imports, use]: string[],
+  [view, isViolated]: string[],
+  hasBug: boolean,
+  build?: (file: string) => string,
+) {
   return simulateFile(
     `${imports}
     class Health {}
@@ -254,6 +265,7 @@ function simulateLateUse([imports, use]: string[], [view, isViolated]: string[],
     };`,
     `{ node: ({ context }) => (${view}),
       invariant: (nodes) => nodes.some((node) => ${isViolated}) ? 'broken' : undefined }`,
+    build,
   );
 }
 
@@ -268,6 +280,21 @@ it.each(some(lateBypasses, 6))(
   async ({ invariant, bypass, hasBug }) => {
     const { valid, summary, logs } = await simulateLateUse(bypass, invariant, hasBug);
     expect([valid, summary.includes('invariant: broken'), logs]).toEqual([!hasBug, hasBug, []]);
+  },
+);
+
+it.each([CURRENT_RELEASE, findRelease('51308ffe')].filter(Boolean))(
+  'an invariant finds the bug of a node with a late subprocess that was built by %s',
+  async (release) => {
+    const build = (file: string) => {
+      execFileSync(join(release, 'bin/maelstate'), ['build', file, '-o', `${file}.cjs`], {
+        stdio: 'pipe',
+      });
+      return `${file}.cjs`;
+    };
+    const ghost = invariants['a ghost variable'];
+    const { summary, logs } = await simulateLateUse(fsBypasses['a subprocess'], ghost, true, build);
+    expect([summary, logs]).toEqual([expect.stringContaining('invariant: broken'), []]);
   },
 );
 
