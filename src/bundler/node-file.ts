@@ -12,7 +12,7 @@ export const BUILT_NODE_MARKER = '// A node, built by maelstate:';
 export const SOURCE_FILES_MARKER = '// Source files:';
 
 /** The line after that, if it is true of the user's code and its packages. Older builds lack it. */
-export const FS_ONLY_MARKER = '// Imports neither node:child_process nor node:sqlite';
+export const FS_ONLY_MARKER = '// Uses neither subprocesses nor SQLite';
 
 /** Number of bytes to read when looking for the shebang and the marker. */
 const HEAD_BYTES = 256;

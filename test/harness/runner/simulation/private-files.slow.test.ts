@@ -229,6 +229,10 @@ const fsBypasses = {
     "execFileSync('ls', [path], { stdio: 'pipe' })",
   ],
   "a package's subprocess": ["import { list } from 'lister';", 'list(path)'],
+  'a subprocess that needs no import': [
+    "const { execFileSync } = process.getBuiltinModule('child_process');",
+    "execFileSync('ls', [path], { stdio: 'pipe' })",
+  ],
   ...(isBuiltin('node:sqlite') && {
     SQLite: [
       "import { DatabaseSync } from 'node:sqlite';",
@@ -275,7 +279,7 @@ const lateBypasses = Object.entries(invariants).flatMap(([kind, invariant]) =>
   ),
 );
 
-it.each(some(lateBypasses, 6))(
+it.each(some(lateBypasses, 8))(
   "an invariant on $kind is right if $user first reads a node's files after the trials (bug: $hasBug)",
   async ({ invariant, bypass, hasBug }) => {
     const { valid, summary, logs } = await simulateLateUse(bypass, invariant, hasBug);
