@@ -11,7 +11,10 @@ export const BUILT_NODE_MARKER = '// A node, built by maelstate:';
 /** Starts the next line, which lists the bundled files relative to the module's directory, as JSON. */
 export const SOURCE_FILES_MARKER = '// Source files:';
 
-/** The line after that, if it is true of the user's code and its packages. Older builds lack it. */
+/**
+ * The fourth line of a built node, unless the user's code or its packages refer to `child_process`
+ * or SQLite. It is missing from older builds.
+ */
 export const FS_ONLY_MARKER = '// Uses neither subprocesses nor SQLite';
 
 /** Number of bytes to read when looking for the shebang and the marker. */
