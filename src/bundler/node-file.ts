@@ -11,10 +11,7 @@ export const BUILT_NODE_MARKER = '// A node, built by maelstate:';
 /** Starts the next line, which lists the bundled files relative to the module's directory, as JSON. */
 export const SOURCE_FILES_MARKER = '// Source files:';
 
-/**
- * The fourth line of a built node, unless the user's code or its packages refer to `child_process`
- * or SQLite. It is missing from older builds.
- */
+/** The fourth line of a built node if `detectFsBypass` returns false. Older builds don't have it. */
 export const FS_ONLY_MARKER = '// Uses neither subprocesses nor SQLite';
 
 /** Number of bytes to read when looking for the shebang and the marker. */
@@ -81,7 +78,7 @@ export function readBuiltNodeSourceFiles(bin: string, folder: string): string[] 
   return files.map((file) => join(folder, file));
 }
 
-/** Returns whether the code of a built node may access files without `node:fs`. */
+/** Returns whether the code of a built node may bypass the simulator's private files. */
 export const canBypassFs = (code: string): boolean => !code.split('\n', 4).includes(FS_ONLY_MARKER);
 
 /**

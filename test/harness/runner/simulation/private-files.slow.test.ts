@@ -157,9 +157,23 @@ const findInParent = `const entries = fs.opendirSync(path.slice(0, -'/scratch'.l
   entries.closeSync();
   if (!entry) throw new Error('no scratch')`;
 
+for (const [name, body] of Object.entries({
+  lister: "require('child_process').execFileSync('ls', [path], { stdio: 'pipe' })",
+  finder: `const fs = require('fs'); ${findInParent}`,
+})) {
+  fs.mkdirSync(join(root, 'node_modules', name), { recursive: true });
+  fs.writeFileSync(
+    join(root, 'node_modules', name, 'index.js'),
+    `exports.list = (path) => { ${body} };`,
+  );
+}
+
+/** The bundler doesn't search packages for `opendirSync`, so this call fails in a twin. */
+const findWithPackage = "require('finder').list(path)";
+
 /** Ways to use a directory that the node has just created. */
 const directoryUsers = {
-  'opendirSync on the parent': findInParent,
+  "a package's opendirSync": findWithPackage,
   'a subprocess': "execFileSync('ls', [path], { stdio: 'pipe' })",
   opendirSync: 'fs.opendirSync(path).closeSync()',
   readdirSync: 'fs.readdirSync(path)',
@@ -208,7 +222,7 @@ it.each(some(nodesWithFiles, 15))(
     expect(history.some(({ type }) => type === 'ok')).toBe(true);
     const warning = expect.stringMatching(/real files.*no scratch/s);
     expect(logs.map(({ text }) => text)).toEqual(
-      use === findInParent && nodesForBug > 3 ? [warning] : [],
+      use === findWithPackage && nodesForBug > 3 ? [warning] : [],
     );
   },
 );
@@ -222,8 +236,22 @@ it("a node's own file error gets no warning about private files", async () => {
   expect(logs.filter(({ text }) => text.includes('parallel run'))).toEqual([]);
 });
 
-/** Ways to use the directory `path` without `fs`, as a module's imports and a statement. */
+const importCreateRequire = "import { createRequire } from 'node:module';";
+const writeState = "const file = path + '/state.json'; fs.writeFileSync(file, '{}');";
+
+/** Ways to use the directory `path` that miss its copy, as a module's imports and a statement. */
 const fsBypasses = {
+  opendirSync: ['', findInParent],
+  require: ['', `${writeState} require(file)`],
+  'require with a concatenated path': ['', `${writeState} require('/' + file.slice(1))`],
+  createRequire: [importCreateRequire, `${writeState} createRequire(import.meta.url)(file)`],
+  'a renamed require': [
+    `${importCreateRequire} const load = createRequire(import.meta.url);`,
+    `${writeState} load(file)`,
+  ],
+  loadEnvFile: ['', `${writeState} process.loadEnvFile(file)`],
+  'realpathSync.native': ['', 'fs.realpathSync.native(path)'],
+  watch: ['', 'fs.watch(path).close()'],
   'a subprocess': [
     "import { execFileSync } from 'node:child_process';",
     "execFileSync('ls', [path], { stdio: 'pipe' })",
@@ -240,12 +268,6 @@ const fsBypasses = {
     ],
   }),
 };
-
-fs.mkdirSync(join(root, 'node_modules/lister'), { recursive: true });
-fs.writeFileSync(
-  join(root, 'node_modules/lister/index.js'),
-  `exports.list = (path) => require('child_process').execFileSync('ls', [path], { stdio: 'pipe' });`,
-);
 
 /** Simulates a node that uses files only in the test itself, because its trials have three nodes. */
 function simulateLateUse(
@@ -274,12 +296,12 @@ function simulateLateUse(
 }
 
 const lateBypasses = Object.entries(invariants).flatMap(([kind, invariant]) =>
-  Object.entries(fsBypasses).flatMap(([user, bypass]) =>
-    [true, false].map((hasBug) => ({ kind, invariant, user, bypass, hasBug })),
+  [true, false].flatMap((hasBug) =>
+    Object.entries(fsBypasses).map(([user, bypass]) => ({ kind, invariant, user, bypass, hasBug })),
   ),
 );
 
-it.each(some(lateBypasses, 8))(
+it.each(some(lateBypasses, 13))(
   "an invariant on $kind is right if $user first reads a node's files after the trials (bug: $hasBug)",
   async ({ invariant, bypass, hasBug }) => {
     const { valid, summary, logs } = await simulateLateUse(bypass, invariant, hasBug);
@@ -306,7 +328,7 @@ it.each([true, false])(
   'an invariant on plain data is right and gets a warning if its twin crashes after the trials (bug: %s)',
   async (hasBug) => {
     const { valid, logs } = await simulateLateUse(
-      ['', findInParent],
+      ['', findWithPackage],
       invariants['plain data'],
       hasBug,
     );
@@ -324,6 +346,19 @@ it('the twin of a module that initializes itself in a promise has private files'
     let config; Promise.resolve().then(() => (config = { log: ${JSON.stringify(log)} }));
     const onEcho = ({ context }) => fs.appendFileSync(config.log, context.nodeIds.length > 3 ? '.' : '');`,
     viewWithClass,
+  );
+  expect(valid).toBe(true);
+  expect(read(log)).toHaveLength(history.filter(({ type }) => type === 'ok').length);
+});
+
+it('the twin of a module that requires only fixed names has private files', async () => {
+  const log = join(root, 'fixed-names');
+  const { valid, history } = await simulateFile(
+    `${importCreateRequire} import 'finder';
+    const require = createRequire(import.meta.url);
+    const { appendFileSync } = require('fs');
+    const { sep } = createRequire(import.meta.url)("path");
+    const onEcho = ({ context }) => context.nodeIds.length > 3 && appendFileSync(${JSON.stringify(log)}, sep);`,
   );
   expect(valid).toBe(true);
   expect(read(log)).toHaveLength(history.filter(({ type }) => type === 'ok').length);
