@@ -25,12 +25,14 @@ const WRITERS: Record<string, number[]> = {
 const READERS = [
   'readFile',
   'readdir',
+  'readlink',
   'opendir',
   'realpath',
   'exists',
   'access',
   'stat',
   'lstat',
+  'statfs',
   'chmod',
   'chown',
   'utimes',
@@ -56,8 +58,8 @@ export class PrivateFiles {
 
   /** Patches `fs` where necessary, because restoring a test's spy can remove an earlier patch. */
   constructor() {
-    for (const name of [...READERS, ...Object.keys(WRITERS)]) patch(fs, `${name}Sync`);
-    for (const name of Object.keys(WRITERS)) {
+    for (const name of [...READERS, ...Object.keys(WRITERS)]) {
+      patch(fs, `${name}Sync`);
       patch(fs, name);
       patch(fs.promises, name);
     }
@@ -125,7 +127,7 @@ export class PrivateFiles {
 
 function patch(owner: object, name: string): void {
   const real = Reflect.get(owner, name);
-  if (KEY in real) return;
+  if (!real || KEY in real) return;
   const storage = getStorage();
   const operation = name.replace(/Sync$/, '');
   const isAsync = operation === name;
@@ -135,6 +137,12 @@ function patch(owner: object, name: string): void {
     apply(_, self, args) {
       const files = storage.getStore();
       if (!files) return Reflect.apply(real, self, args);
+      if (isAsync && READERS.includes(operation)) {
+        // Prefer the real file, because the run can end and delete the copy before the read starts.
+        const copy = files.redirect(args[0], false);
+        if (copy !== args[0] && !storage.run(undefined, fs.existsSync, args[0])) args[0] = copy;
+        return Reflect.apply(real, self, args);
+      }
       // The functions of `fs` call each other, and must not redirect a path twice.
       return storage.run(undefined, () => {
         const written = getWrittenPositions(operation, args);

@@ -28,6 +28,7 @@ const operations: Record<string, (path: string, other: string) => unknown> = {
   list: (path) => fs.readdirSync(join(path, '..')),
   opendir: (path) => fs.opendirSync(path).closeSync(),
   'unlink the real path': (path) => fs.unlinkSync(fs.realpathSync(path)),
+  statfs: (path) => void fs.statfsSync(path),
   exists: (path) => fs.existsSync(path),
   append: (path) => fs.appendFileSync(pathToFileURL(path), '+'),
   create: (path) => fs.writeFileSync(path, 'new', { flag: 'wx' }),
@@ -77,6 +78,28 @@ it('an atomic write works in a directory that exists only as a copy', () => {
   });
   files.close();
   expect([text, fs.existsSync(directory)]).toEqual(['saved', false]);
+});
+
+it.each(
+  Object.entries<(path: string) => unknown>({
+    readlinkSync: (path) => fs.readlinkSync(`${path}.link`),
+    'promises.readFile': (path) => fs.promises.readFile(path, 'utf8'),
+    'promises.stat': async (path) => (await fs.promises.stat(path)).size,
+    'readFile and its callback': (path) =>
+      new Promise((resolve) =>
+        fs.readFile(path, 'utf8', (_, text) => resolve([text, fs.existsSync(path)])),
+      ),
+  }),
+)('a file that exists only as a copy is visible to %s', async (_, use) => {
+  const perform = async (path: string) => {
+    fs.writeFileSync(path, 'saved');
+    fs.symlinkSync('new', `${path}.link`);
+    return use(path);
+  };
+  const path = join(createDirectory(), 'new');
+  const files = new PrivateFiles();
+  const result = await files.run(() => perform(path)).finally(() => files.close());
+  expect(result).toEqual(await perform(path));
 });
 
 it('a write after the private files were closed leaves no file', async () => {
