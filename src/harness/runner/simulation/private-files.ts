@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The functions that change files, and the positions of the paths that they change. */
@@ -96,10 +96,15 @@ export class PrivateFiles {
 
   /** Lists a directory in which only some entries have copies. */
   list(directory: string, read: (path: string) => Entry[]): Entry[] {
-    const hasCopy = (entry: Entry) => this.#hasCopy(resolve(directory, getName(entry)));
+    const hasCopy = (entry: Entry, root: string) => {
+      // In a recursive listing, the name of a `Dirent` omits its subdirectory.
+      const subdirectory = relative(root, (entry as fs.Dirent).parentPath ?? root);
+      return this.#hasCopy(resolve(directory, subdirectory, getName(entry)));
+    };
     const copy = this.#directory && this.#getCopyPath(resolve(directory));
-    const copies = copy && fs.existsSync(copy) ? read(copy).filter(hasCopy) : [];
-    const entries = [...read(directory).filter((entry) => !hasCopy(entry)), ...copies];
+    const copies =
+      copy && fs.existsSync(copy) ? read(copy).filter((entry) => hasCopy(entry, copy)) : [];
+    const entries = [...read(directory).filter((entry) => !hasCopy(entry, directory)), ...copies];
     if (copies.length === 0) return entries;
     return entries.toSorted((a, b) => (getName(a) < getName(b) ? -1 : 1));
   }

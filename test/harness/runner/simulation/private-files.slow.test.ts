@@ -26,6 +26,11 @@ const read = (path: string) => fs.readFileSync(path, 'utf8');
 const operations: Record<string, (path: string, other: string) => unknown> = {
   read,
   list: (path) => fs.readdirSync(join(path, '..')),
+  'list recursively': (path) =>
+    fs
+      .readdirSync(join(path, '..'), { recursive: true, withFileTypes: true })
+      .map(({ name }) => name)
+      .toSorted(),
   opendir: (path) => fs.opendirSync(path).closeSync(),
   'unlink the real path': (path) => fs.unlinkSync(fs.realpathSync(path)),
   statfs: (path) => void fs.statfsSync(path),
