@@ -379,12 +379,13 @@ it('the twin of a module that initializes itself in a promise has private files'
   expect(read(log)).toHaveLength(history.filter(({ type }) => type === 'ok').length);
 });
 
-it('the twin of a module that requires only fixed names has private files', async () => {
+it('the twin of a module with fixed require paths and its own watch method has private files', async () => {
   const log = join(root, 'fixed-names');
   const { valid, history } = await simulateFile(
     `${importCreateRequire} import 'finder';
     const require = createRequire(import.meta.url);
     const { appendFileSync } = require('fs');
+    export const store = { watch(key) {} };
     const { sep } = createRequire(import.meta.url)("path");
     const onEcho = ({ context }) => context.nodeIds.length > 3 && appendFileSync(${JSON.stringify(log)}, sep);`,
   );
