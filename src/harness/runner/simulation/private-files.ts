@@ -25,7 +25,6 @@ const WRITERS: Record<string, number[]> = {
 const READERS = [
   'readFile',
   'readdir',
-  'readlink',
   'opendir',
   'realpath',
   'exists',

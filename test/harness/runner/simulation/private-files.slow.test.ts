@@ -87,7 +87,6 @@ it('an atomic write works in a directory that exists only as a copy', () => {
 
 it.each(
   Object.entries<(path: string) => unknown>({
-    readlinkSync: (path) => fs.readlinkSync(`${path}.link`),
     'promises.readFile': (path) => fs.promises.readFile(path, 'utf8'),
     'promises.stat': async (path) => (await fs.promises.stat(path)).size,
     'readFile and its callback': (path) =>
@@ -98,13 +97,21 @@ it.each(
 )('a file that exists only as a copy is visible to %s', async (_, use) => {
   const perform = async (path: string) => {
     fs.writeFileSync(path, 'saved');
-    fs.symlinkSync('new', `${path}.link`);
     return use(path);
   };
   const path = join(createDirectory(), 'new');
   const files = new PrivateFiles();
   const result = await files.run(() => perform(path)).finally(() => files.close());
   expect(result).toEqual(await perform(path));
+});
+
+it('a real link stays readable after a write through it', () => {
+  const link = join(createDirectory(), 'link');
+  fs.symlinkSync('a', link);
+  const files = new PrivateFiles();
+  files.run(() => fs.appendFileSync(link, '+'));
+  expect(files.run(() => fs.readlinkSync(link))).toBe('a');
+  files.close();
 });
 
 it('a write after the private files were closed leaves no file', async () => {
@@ -279,6 +286,7 @@ const fsBypasses = {
   ],
   loadEnvFile: ['', `${writeState} process.loadEnvFile(file)`],
   'realpathSync.native': ['', 'fs.realpathSync.native(path)'],
+  readlinkSync: ['', "fs.symlinkSync('a', path + '/link'); fs.readlinkSync(path + '/link')"],
   watch: ['', 'fs.watch(path).close()'],
   'a subprocess': [
     "import { execFileSync } from 'node:child_process';",
