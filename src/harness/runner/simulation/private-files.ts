@@ -93,6 +93,18 @@ export class PrivateFiles {
     return copy;
   }
 
+  /** Redirects the arguments of a read. Its callback is dropped if `close` deletes the copy first. */
+  redirectAsyncRead(args: unknown[]): unknown[] {
+    const path = this.redirect(args[0], false);
+    if (path === args[0]) return args;
+    const callback = args.at(-1);
+    if (typeof callback !== 'function') return args.with(0, path);
+    const complete = (...results: unknown[]) => {
+      if (!this.#isClosed) callback(...results);
+    };
+    return [path, ...args.slice(1, -1), complete];
+  }
+
   /** Lists a directory in which only some entries have copies. */
   list(directory: string, read: (path: string) => Entry[]): Entry[] {
     const hasCopy = (entry: Entry, root: string) => {
@@ -141,12 +153,8 @@ function patch(owner: object, name: string): void {
     apply(_, self, args) {
       const files = storage.getStore();
       if (!files) return Reflect.apply(real, self, args);
-      if (isAsync && READERS.includes(operation)) {
-        // Prefer the real file, because the run can end and delete the copy before the read starts.
-        const copy = files.redirect(args[0], false);
-        if (copy !== args[0] && !storage.run(undefined, fs.existsSync, args[0])) args[0] = copy;
-        return Reflect.apply(real, self, args);
-      }
+      if (isAsync && READERS.includes(operation))
+        return Reflect.apply(real, self, files.redirectAsyncRead(args));
       // The functions of `fs` call each other, and must not redirect a path twice.
       return storage.run(undefined, () => {
         const written = getWrittenPositions(operation, args);

@@ -94,15 +94,32 @@ it.each(
         fs.readFile(path, 'utf8', (_, text) => resolve([text, fs.existsSync(path)])),
       ),
   }),
-)('a file that exists only as a copy is visible to %s', async (_, use) => {
+)('a private write to a new or existing file is visible to %s', async (_, use) => {
   const perform = async (path: string) => {
     fs.writeFileSync(path, 'saved');
     return use(path);
   };
-  const path = join(createDirectory(), 'new');
+  for (const name of ['new', 'a']) {
+    const path = join(createDirectory(), name);
+    const files = new PrivateFiles();
+    const result = await files.run(() => perform(path)).finally(() => files.close());
+    expect(result).toEqual(await perform(path));
+  }
+});
+
+it('a pending read reports no error after its copy was deleted', () => {
+  const stat = jest.spyOn(fs, 'stat').mockImplementation((() => {}) as never);
+  const callback = jest.fn();
+  const path = join(root, 'pending');
   const files = new PrivateFiles();
-  const result = await files.run(() => perform(path)).finally(() => files.close());
-  expect(result).toEqual(await perform(path));
+  files.run(() => {
+    fs.writeFileSync(path, '');
+    fs.stat(path, callback);
+  });
+  files.close();
+  const complete = stat.mock.lastCall!.at(-1) as (error: Error) => void;
+  complete(new Error('ENOENT'));
+  expect(callback).not.toHaveBeenCalled();
 });
 
 it('a real link stays readable after a write through it', () => {
