@@ -41,6 +41,15 @@ const READERS = [
 type Entry = string | fs.Dirent;
 const getName = (entry: Entry) => String((entry as fs.Dirent).name ?? entry);
 
+/** Changes the parent path of an entry from a listing of `copy` to its path in `directory`. */
+function replaceParent(entry: Entry, copy: string, directory: string): Entry {
+  if (!(entry instanceof fs.Dirent)) return entry;
+  const subdirectory = relative(copy, entry.parentPath);
+  const parentPath = subdirectory ? join(directory, subdirectory) : directory;
+  // Node.js 20 also has the alias `path`.
+  return Object.assign(entry, { parentPath }, Object.hasOwn(entry, 'path') && { path: parentPath });
+}
+
 /** Marks a patched function, and holds the storage that all copies of this module share. */
 const KEY = Symbol.for('maelstate.privateFiles');
 const shared = fs as { [KEY]?: AsyncLocalStorage<PrivateFiles | undefined> };
@@ -105,17 +114,16 @@ export class PrivateFiles {
     return [path, ...args.slice(1, -1), complete];
   }
 
-  /** Lists a directory in which only some entries have copies. */
+  /** Lists a directory. Copies replace real entries, but keep the real paths. */
   list(directory: string, read: (path: string) => Entry[]): Entry[] {
-    const hasCopy = (entry: Entry, root: string) => {
-      // In a recursive listing, the name of a `Dirent` omits its subdirectory.
-      const subdirectory = relative(root, (entry as fs.Dirent).parentPath ?? root);
-      return this.#hasCopy(resolve(directory, subdirectory, getName(entry)));
-    };
-    const copy = this.#directory && this.#getCopyPath(resolve(directory));
-    const copies =
-      copy && fs.existsSync(copy) ? read(copy).filter((entry) => hasCopy(entry, copy)) : [];
-    const entries = [...read(directory).filter((entry) => !hasCopy(entry, directory)), ...copies];
+    if (!this.#directory) return read(directory);
+    const copy = this.#getCopyPath(resolve(directory));
+    const readCopy = () => read(copy).map((entry) => replaceParent(entry, copy, directory));
+    if (this.#hasCopy(resolve(directory))) return readCopy();
+    const hasCopy = (entry: Entry) =>
+      this.#hasCopy(resolve((entry as fs.Dirent).parentPath ?? directory, getName(entry)));
+    const copies = fs.existsSync(copy) ? readCopy().filter(hasCopy) : [];
+    const entries = [...read(directory).filter((entry) => !hasCopy(entry)), ...copies];
     if (copies.length === 0) return entries;
     return entries.toSorted((a, b) => (getName(a) < getName(b) ? -1 : 1));
   }
@@ -157,12 +165,12 @@ function patch(owner: object, name: string): void {
         return Reflect.apply(real, self, files.redirectAsyncRead(args));
       // The functions of `fs` call each other, and must not redirect a path twice.
       return storage.run(undefined, () => {
+        if (operation === 'readdir' && typeof args[0] === 'string')
+          return files.list(args[0], (path) => real(path, args[1]));
         const written = getWrittenPositions(operation, args);
         if (isAsync && written.length > 0) return new Promise(() => {});
         for (const position of new Set([0, ...written]))
           args[position] = files.redirect(args[position], written.includes(position));
-        if (operation === 'readdir' && typeof args[0] === 'string')
-          return files.list(args[0], (path) => real(path, args[1]));
         return Reflect.apply(real, self, args);
       });
     },

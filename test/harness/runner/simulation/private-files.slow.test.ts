@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, expect, it, jest } from '@jest/globals';
 import fc from 'fast-check';
@@ -29,7 +29,7 @@ const operations: Record<string, (path: string, other: string) => unknown> = {
   'list recursively': (path) =>
     fs
       .readdirSync(join(path, '..'), { recursive: true, withFileTypes: true })
-      .map(({ name }) => name)
+      .map(({ parentPath, name }) => relative(path, join(parentPath, name)))
       .toSorted(),
   opendir: (path) => fs.opendirSync(path).closeSync(),
   'unlink the real path': (path) => fs.unlinkSync(fs.realpathSync(path)),
