@@ -14,7 +14,7 @@ const FS_BYPASS_SPECIFIER = /(child_process|sqlite3?)['"]/;
  */
 const FS_BYPASS_CALLS = [
   /\b(opendirSync|readlinkSync|realpathSync\.native|fs\.watch)\(/,
-  // A computed path can name a file that the node wrote.
+  // A fixed path usually names a package or a configuration file, so only computed paths count.
   /\b(require|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))/,
   // The previous pattern can't find the calls of a `require` function that has another name.
   /(?<!\brequire = )createRequire\([^)]*\)(?!\(['"][^'"]*['"]\))/,
