@@ -104,6 +104,7 @@ const order = setup({
     await failed.getByRole('heading', { name: 'No failed order actors' }).waitFor();
     await page.locator('.chart .state[data-state=cart]').click();
     await page.getByRole('heading', { name: 'Orders in cart' }).waitFor();
+    await page.locator('.actors').waitFor();
     expect(await page.locator('.actors a').allTextContents()).toEqual(['1', '2']);
     await page.locator('.chart .state[data-state=cart]').click();
     await page.getByRole('heading', { name: 'Orders', exact: true }).waitFor();
@@ -178,8 +179,9 @@ const order = setup({
     await waitUntil(() => output.includes('is listening on'));
     const page = await browser.newPage();
     await page.goto(/http:\S+\d/.exec(output)?.[0] as string);
-    await page.getByText('export const renamed').waitFor();
-    await page.getByRole('link', { name: '1', exact: true }).first().click();
+    const waiting = page.locator('section', { hasText: '1 parcel waiting' });
+    await waiting.getByText('export const renamed').waitFor();
+    await waiting.getByRole('link', { name: '1', exact: true }).click();
     await page.locator('h1 .badge', { hasText: 'waiting' }).waitFor();
     expect(await page.locator('.waits').textContent()).toContain('export const renamed');
     await page.close();
@@ -264,6 +266,8 @@ const order = setup({
     const page = await browser.newPage();
     await open(page, '?id=1');
     await page.getByText('after 30 min in cart').waitFor();
+    // The form copies the last event from the history, which loads after the actor.
+    await page.locator('.row', { hasText: 'starts, add' }).waitFor();
     await page.getByRole('button', { name: 'add', exact: true }).click();
     const event = page.getByLabel('Event JSON');
     expect(await event.inputValue()).toBe('{"type":"add","item":"tea"}');

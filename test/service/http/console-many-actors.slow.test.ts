@@ -56,6 +56,7 @@ const order = setup({
     await search.click(); // 1
     await search.fill('customer=4711');
     await page.getByRole('button', { name: 'Search' }).click(); // 2
+    await page.getByRole('heading', { name: 'Orders with customer = 4711' }).waitFor();
     await page.getByRole('link', { name: 'o4711' }).click(); // 3
     await page.locator('.row.selected', { hasText: 'charge in paying fails' }).waitFor();
     expect(await page.locator('.detail').textContent()).toContain('the bank is closed');
