@@ -13,7 +13,7 @@ const FS_BYPASS_SPECIFIER = /(child_process|sqlite3?)['"]/;
  * contain them for features that few nodes use.
  */
 const FS_BYPASS_CALLS = [
-  /\b(opendirSync|readlinkSync|realpathSync\.native|fs\.watch)\(/,
+  /\b(opendirSync|readlinkSync|realpathSync\.native|watch)\(/,
   // A fixed path usually names a package or a configuration file, so only computed paths count.
   /\b(require|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))/,
   // The previous pattern can't find the calls of a `require` function that has another name.
