@@ -102,16 +102,19 @@ export class PrivateFiles {
     return copy;
   }
 
-  /** Redirects the arguments of a read. Its callback is dropped if `close` deletes the copy first. */
-  redirectAsyncRead(args: unknown[]): unknown[] {
+  /** Redirects an asynchronous read, which never completes if `close` deletes its copy first. */
+  readAsync(args: unknown[], read: (args: unknown[]) => unknown): unknown {
     const path = this.redirect(args[0], false);
-    if (path === args[0]) return args;
+    if (path === args[0]) return read(args);
     const callback = args.at(-1);
-    if (typeof callback !== 'function') return args.with(0, path);
+    if (typeof callback !== 'function') {
+      const result = Promise.resolve(read(args.with(0, path)));
+      return result.finally(() => this.#isClosed && new Promise(() => {}));
+    }
     const complete = (...results: unknown[]) => {
       if (!this.#isClosed) callback(...results);
     };
-    return [path, ...args.slice(1, -1), complete];
+    return read([path, ...args.slice(1, -1), complete]);
   }
 
   /** Lists a directory. Copies replace real entries, but keep the real paths. */
@@ -162,7 +165,7 @@ function patch(owner: object, name: string): void {
       const files = storage.getStore();
       if (!files) return Reflect.apply(real, self, args);
       if (isAsync && READERS.includes(operation))
-        return Reflect.apply(real, self, files.redirectAsyncRead(args));
+        return files.readAsync(args, (redirected) => Reflect.apply(real, self, redirected));
       // The functions of `fs` call each other, and must not redirect a path twice.
       return storage.run(undefined, () => {
         if (operation === 'readdir' && typeof args[0] === 'string')

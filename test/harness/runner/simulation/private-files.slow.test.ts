@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, expect, it, jest } from '@jest/globals';
 import fc from 'fast-check';
@@ -120,6 +121,18 @@ it('a pending read reports no error after its copy was deleted', () => {
   const complete = stat.mock.lastCall!.at(-1) as (error: Error) => void;
   complete(new Error('ENOENT'));
   expect(callback).not.toHaveBeenCalled();
+});
+
+it('a pending promise stays pending after its copy was deleted', async () => {
+  jest.spyOn(fs.promises, 'stat').mockRejectedValue(new Error('ENOENT'));
+  const path = join(root, 'pending');
+  const files = new PrivateFiles();
+  files.run(() => fs.writeFileSync(path, ''));
+  const stat = () => files.run(() => fs.promises.stat(path));
+  await expect(stat()).rejects.toThrow('ENOENT');
+  const result = stat();
+  files.close();
+  expect(await Promise.race([result, setImmediate('pending')])).toBe('pending');
 });
 
 it('a real link stays readable after a write through it', () => {
