@@ -25,6 +25,7 @@ const WRITERS: Record<string, number[]> = {
 const READERS = [
   'readFile',
   'readdir',
+  'readlink',
   'opendir',
   'realpath',
   'exists',

@@ -135,12 +135,12 @@ it('a pending promise stays pending after its copy was deleted', async () => {
   expect(await Promise.race([result, setImmediate('pending')])).toBe('pending');
 });
 
-it('a real link stays readable after a write through it', () => {
+it('a link that exists only as a copy is readable', async () => {
   const link = join(createDirectory(), 'link');
-  fs.symlinkSync('a', link);
   const files = new PrivateFiles();
-  files.run(() => fs.appendFileSync(link, '+'));
+  files.run(() => fs.symlinkSync('a', link));
   expect(files.run(() => fs.readlinkSync(link))).toBe('a');
+  expect(await files.run(() => fs.promises.readlink(link))).toBe('a');
   files.close();
 });
 
@@ -303,8 +303,10 @@ it("a node's own file error gets no warning about private files", async () => {
 
 const importCreateRequire = "import { createRequire } from 'node:module';";
 const writeState = "const file = path + '/state.json'; fs.writeFileSync(file, '{}');";
+const realLink = join(createDirectory(), 'link');
+fs.symlinkSync('a', realLink);
 
-/** Ways to use the directory `path` that miss its copy, as a module's imports and a statement. */
+/** Uses of files that fail with private copies, as a module's imports and a statement. */
 const fsBypasses = {
   opendirSync: ['', findInParent],
   require: ['', `${writeState} require(file)`],
@@ -316,7 +318,10 @@ const fsBypasses = {
   ],
   loadEnvFile: ['', `${writeState} process.loadEnvFile(file)`],
   'realpathSync.native': ['', 'fs.realpathSync.native(path)'],
-  readlinkSync: ['', "fs.symlinkSync('a', path + '/link'); fs.readlinkSync(path + '/link')"],
+  readlinkSync: [
+    `const link = ${JSON.stringify(realLink)};`,
+    "fs.appendFileSync(link, '+'); fs.readlinkSync(link)",
+  ],
   watch: ['', 'fs.watch(path).close()'],
   'an imported watch': ["import { watch } from 'node:fs';", 'watch(path).close()'],
   'a subprocess': [
