@@ -169,6 +169,7 @@ function patch(owner: object, name: string): void {
         return files.readAsync(args, (redirected) => Reflect.apply(real, self, redirected));
       // The functions of `fs` call each other, and must not redirect a path twice.
       return storage.run(undefined, () => {
+        if (operation === 'readdir' && args[0] instanceof URL) args[0] = fileURLToPath(args[0]);
         if (operation === 'readdir' && typeof args[0] === 'string')
           return files.list(args[0], (path) => real(path, args[1]));
         const written = getWrittenPositions(operation, args);

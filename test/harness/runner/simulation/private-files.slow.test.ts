@@ -27,6 +27,7 @@ const read = (path: string) => fs.readFileSync(path, 'utf8');
 const operations: Record<string, (path: string, other: string) => unknown> = {
   read,
   list: (path) => fs.readdirSync(join(path, '..')),
+  'list a URL': (path) => fs.readdirSync(pathToFileURL(join(path, '..'))),
   'list recursively': (path) =>
     fs
       .readdirSync(join(path, '..'), { recursive: true, withFileTypes: true })
