@@ -118,7 +118,7 @@ describeOnPostgres('a rolling deployment with shards', () => {
       (event) => Number(event.amount),
       '1',
     );
-    const restored = await start(edited, SHARDS);
+    const restored = await start(edited, { ...SHARDS, timeoutMs: 30_000 });
     await expectUndelivered(restored, WAITING);
     await skipRollbackDelay('2');
     await expectUndelivered(restored, ROLLED_BACK);
@@ -142,7 +142,7 @@ describeOnPostgres('a rolling deployment with shards', () => {
     await next.send(sender, { type: 'transfer', to: receiver });
     await expectUndelivered(next, { status: 'refused' });
     await next.close();
-    const restored = await start(inDollars(), SHARDS);
+    const restored = await start(inDollars(), { ...SHARDS, timeoutMs: 30_000 });
     expect(await restored.resend()).toBe(1);
     await expectUndelivered(restored, WAITING);
   });

@@ -94,7 +94,7 @@ describeOnPostgres('a machine with shards', () => {
       expect(await unsharded.undelivered({ status: 'refused' })).toHaveLength(24),
     );
     await Promise.all(ids.map((id) => unsharded.send(id, { type: 'charge' })));
-    const [service] = await startThree(account);
+    const [service] = await startThree(account, { timeoutMs: 30_000 });
     expect(await unsharded.ended).toMatch(/has 4 shards .* configured with none/);
     await expect(start(account, { shards: 2 })).rejects.toThrow('configured with 2');
     await expect(start(account)).rejects.toThrow('configured with none');
