@@ -13,7 +13,9 @@ const FS_BYPASS_SPECIFIER = /(child_process|sqlite3?)['"]/;
  * contain them for features that few nodes use.
  */
 const FS_BYPASS_CALLS = [
-  /\b(opendirSync|readlinkSync|realpathSync\.native|watch)\(/,
+  /\b(opendirSync|realpathSync\.native|watch)\(/,
+  // The copy of a link is a regular file.
+  /\b(linkSync|symlinkSync|readlink(Sync)?|isSymbolicLink)\b/,
   // A fixed path usually names a package or a configuration file, so only computed paths count.
   /\b(require|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))/,
   // The previous pattern can't find the calls of a `require` function that has another name.

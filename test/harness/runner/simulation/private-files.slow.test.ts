@@ -306,6 +306,7 @@ const importCreateRequire = "import { createRequire } from 'node:module';";
 const writeState = "const file = path + '/state.json'; fs.writeFileSync(file, '{}');";
 const realLink = join(createDirectory(), 'link');
 fs.symlinkSync('a', realLink);
+const defineLink = `const link = ${JSON.stringify(realLink)};`;
 
 /** Uses of files that fail with private copies, as a module's imports and a statement. */
 const fsBypasses = {
@@ -319,9 +320,15 @@ const fsBypasses = {
   ],
   loadEnvFile: ['', `${writeState} process.loadEnvFile(file)`],
   'realpathSync.native': ['', 'fs.realpathSync.native(path)'],
-  readlinkSync: [
-    `const link = ${JSON.stringify(realLink)};`,
-    "fs.appendFileSync(link, '+'); fs.readlinkSync(link)",
+  readlinkSync: [defineLink, "fs.appendFileSync(link, '+'); fs.readlinkSync(link)"],
+  readlink: [defineLink, "fs.appendFileSync(link, '+'); fs.promises.readlink(link)"],
+  isSymbolicLink: [
+    defineLink,
+    "fs.appendFileSync(link, '+'); assert(fs.lstatSync(link).isSymbolicLink())",
+  ],
+  symlinkSync: [
+    '',
+    "fs.writeFileSync(path + '/a', ''); fs.symlinkSync(path + '/a', path + '/b'); fs.readFileSync(path + '/b')",
   ],
   watch: ['', 'fs.watch(path).close()'],
   'an imported watch': ["import { watch } from 'node:fs';", 'watch(path).close()'],
@@ -350,7 +357,8 @@ function simulateLateUse(
   build?: (file: string) => string,
 ) {
   return simulateFile(
-    `${imports}
+    `import assert from 'node:assert';
+    ${imports}
     class Health {}
     const healthy = Symbol('healthy');
     let hasBroken = false;
@@ -374,7 +382,7 @@ const lateBypasses = Object.entries(invariants).flatMap(([kind, invariant]) =>
   ),
 );
 
-it.each(some(lateBypasses, 13))(
+it.each(some(lateBypasses, Object.keys(fsBypasses).length))(
   "an invariant on $kind is right if $user first reads a node's files after the trials (bug: $hasBug)",
   async ({ invariant, bypass, hasBug }) => {
     const { valid, summary, logs } = await simulateLateUse(bypass, invariant, hasBug);
