@@ -225,6 +225,7 @@ const findInParent = `const entries = fs.opendirSync(path.slice(0, -'/scratch'.l
 
 for (const [name, body] of Object.entries({
   lister: "require('child_process').execFileSync('ls', [path], { stdio: 'pipe' })",
+  reloader: 'delete require.cache[require.resolve(path)]; require(path)',
   finder: `const fs = require('fs'); ${findInParent}`,
 })) {
   fs.mkdirSync(join(root, 'node_modules', name), { recursive: true });
@@ -308,7 +309,10 @@ const realLink = join(createDirectory(), 'link');
 fs.symlinkSync('a', realLink);
 const defineLink = `const link = ${JSON.stringify(realLink)};`;
 
-/** Uses of files that fail with private copies, as a module's imports and a statement. */
+/**
+ * Uses of files that fail with private copies, as a module's imports and a statement. The statement
+ * has a new directory in the variable `path`, and `SCRATCH` stands for that path in a string.
+ */
 const fsBypasses = {
   opendirSync: ['', findInParent],
   require: ['', `${writeState} require(file)`],
@@ -319,6 +323,16 @@ const fsBypasses = {
     `${writeState} load(file)`,
   ],
   loadEnvFile: ['', `${writeState} process.loadEnvFile(file)`],
+  'require.resolve': ['', `${writeState} require.resolve(file)`],
+  'require with a fixed path': [
+    `${importCreateRequire} const require = createRequire(import.meta.url);`,
+    `${writeState} require('SCRATCH/state.json')`,
+  ],
+  'loadEnvFile with a fixed path': ['', `${writeState} process.loadEnvFile('SCRATCH/state.json')`],
+  'a package that reloads modules': [
+    "import { list } from 'reloader';",
+    `${writeState} list(file)`,
+  ],
   'realpathSync.native': ['', 'fs.realpathSync.native(path)'],
   readlinkSync: [defineLink, "fs.appendFileSync(link, '+'); fs.readlinkSync(link)"],
   readlink: [defineLink, "fs.appendFileSync(link, '+'); fs.promises.readlink(link)"],
@@ -356,17 +370,18 @@ function simulateLateUse(
   hasBug: boolean,
   build?: (file: string) => string,
 ) {
+  const scratch = join(createDirectory(), 'scratch');
   return simulateFile(
     `import assert from 'node:assert';
     ${imports}
     class Health {}
     const healthy = Symbol('healthy');
     let hasBroken = false;
-    const path = ${JSON.stringify(join(createDirectory(), 'scratch'))};
+    const path = ${JSON.stringify(scratch)};
     const onEcho = ({ context }) => {
       if (context.nodeIds.length < 4) return;
       fs.mkdirSync(path);
-      try { ${use}; } finally { fs.rmSync(path, { recursive: true }); }
+      try { ${use!.replace('SCRATCH', scratch)}; } finally { fs.rmSync(path, { recursive: true }); }
       context.count = (context.count ?? 0) + 1;
       context.isBroken = hasBroken = ${hasBug};
     };`,
@@ -432,12 +447,16 @@ it('the twin of a module that initializes itself in a promise has private files'
   expect(read(log)).toHaveLength(history.filter(({ type }) => type === 'ok').length);
 });
 
-it('the twin of a module that requires only fixed names has private files', async () => {
+it('the twin of a module that loads fixed names and paths at its top level has private files', async () => {
   const log = join(root, 'fixed-names');
+  const config = join(root, 'config.json');
+  fs.writeFileSync(config, '{}');
   const { valid, history } = await simulateFile(
     `${importCreateRequire} import 'finder';
     const require = createRequire(import.meta.url);
     const { appendFileSync } = require('fs');
+    require(${JSON.stringify(config)});
+    process.loadEnvFile(${JSON.stringify(config)});
     const { sep } = createRequire(import.meta.url)("path");
     const onEcho = ({ context }) => context.nodeIds.length > 3 && appendFileSync(${JSON.stringify(log)}, sep);`,
   );
