@@ -17,21 +17,25 @@ const MODULE_CACHE = /\brequire\.cache\b/;
  * contain them for features that few nodes use.
  */
 const FS_BYPASS_CALLS = [
-  /\b(opendirSync|realpathSync\.native|watch)\(/,
+  // Functions that omit the copies from a real directory. `copySync` is from fs-extra.
+  /\b(copySync|cpSync|opendir(Sync)?|readdir)\b|\bglob\(/,
+  // Functions and threads that the simulator doesn't redirect.
+  /\b(lchmod|lchown|lutimes|mkdtempDisposable|mkstemp|openAsBlob)(Sync)?\b/,
+  /\b(realpathSync\.native|watch|watchFile)\(|\bworker_threads['"]/,
   // The copy of a link is a regular file.
   /\b(linkSync|symlinkSync|readlink(Sync)?|isSymbolicLink)\b/,
   // Loaders with a computed path.
-  /\b(import|require(\.resolve)?|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))/,
+  /\b(require(\.resolve)?|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))/,
   // The previous pattern can't find the calls of a `require` function that has another name.
   /(?<!\brequire = )createRequire\([^)]*\)(?!\(['"][^'"]*['"]\))/,
 ];
 
 /**
- * Loaders with a fixed path. They count only in a function. At the top level of a module, they
- * usually load its configuration, and the simulator's trials show whether they work.
+ * Calls that count only in a function: `realpath`, which returns the path of a copy, and loaders with
+ * a fixed path. At the top level, they set up the module, and the trials show whether they work.
  */
-const FIXED_PATH_LOAD =
-  /\bloadEnvFile\(|\b(require(\.resolve)?|createRequire\([^)]*\))\(\s*['"][./]/;
+const SETUP_CALL =
+  /\b(realpath(Sync)?\b|loadEnvFile\(|(require(\.resolve)?|createRequire\([^)]*\))\(\s*['"][./])/;
 
 /**
  * Returns whether a node may bypass the `fs` functions that the simulator redirects to private
@@ -52,19 +56,22 @@ async function hasBypass(file: string, code: string): Promise<boolean> {
   if (FS_BYPASS_SPECIFIER.test(code) || MODULE_CACHE.test(code)) return true;
   if (findInstalledPackage(file)) return false;
   if (FS_BYPASS_CALLS.some((pattern) => pattern.test(code))) return true;
-  return FIXED_PATH_LOAD.test(code) && FIXED_PATH_LOAD.test(await extractFunctions(file, code));
+  // Most modules don't need to be parsed.
+  return (SETUP_CALL.test(code) || code.includes('import(')) && searchSyntaxTree(file, code);
 }
 
-/** Returns the source code of a module's functions and classes. */
-async function extractFunctions(file: string, code: string): Promise<string> {
+/** Returns whether a module has a `SETUP_CALL` in a function or class, or imports a computed path. */
+async function searchSyntaxTree(file: string, code: string): Promise<boolean> {
   const { parseSync, Visitor } = await import('rolldown/utils');
-  const parts: string[] = [];
-  const add = ({ start, end }: ESTree.Span) => parts.push(code.slice(start, end));
+  let isFound = false;
+  const search = ({ start, end }: ESTree.Span) =>
+    (isFound ||= SETUP_CALL.test(code.slice(start, end)));
   new Visitor({
-    ArrowFunctionExpression: add,
-    FunctionDeclaration: add,
-    FunctionExpression: add,
-    ClassBody: add,
+    ArrowFunctionExpression: search,
+    FunctionDeclaration: search,
+    FunctionExpression: search,
+    ClassBody: search,
+    ImportExpression: ({ source }) => (isFound ||= source.type !== 'Literal'),
   }).visit(parseSync(file, code).program);
-  return parts.join('\n');
+  return isFound;
 }

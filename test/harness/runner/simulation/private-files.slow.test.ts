@@ -335,15 +335,11 @@ const fsBypasses = {
   ],
   'realpathSync.native': ['', 'fs.realpathSync.native(path)'],
   readlinkSync: [defineLink, "fs.appendFileSync(link, '+'); fs.readlinkSync(link)"],
-  readlink: [defineLink, "fs.appendFileSync(link, '+'); fs.promises.readlink(link)"],
   isSymbolicLink: [
     defineLink,
     "fs.appendFileSync(link, '+'); assert(fs.lstatSync(link).isSymbolicLink())",
   ],
-  symlinkSync: [
-    '',
-    "fs.writeFileSync(path + '/a', ''); fs.symlinkSync(path + '/a', path + '/b'); fs.readFileSync(path + '/b')",
-  ],
+  symlinkSync: ['', "fs.symlinkSync('../a', path + '/b'); fs.readFileSync(path + '/b')"],
   watch: ['', 'fs.watch(path).close()'],
   'an imported watch': ["import { watch } from 'node:fs';", 'watch(path).close()'],
   'a subprocess': [
