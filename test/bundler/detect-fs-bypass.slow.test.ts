@@ -41,6 +41,16 @@ it.each([
   expect(await isDetected(code)).toBe(expected);
 });
 
+it.each([
+  ["require('worker_threads');", false],
+  ['Object.keys(require.cache);', false],
+  ['delete require.cache[file];', true],
+])('a node whose package contains `%s` needs real files: %s', async (code, expected) => {
+  fs.mkdirSync(join(root, 'node_modules/logger'), { recursive: true });
+  fs.writeFileSync(join(root, 'node_modules/logger/index.js'), code);
+  expect(await isDetected("import 'logger';")).toBe(expected);
+});
+
 /** In a twin, an asynchronous write never completes. */
 const ASYNC_WRITE =
   /^(appendFile|copyFile|cp|link|mkdir|open|rename|rm|rmdir|symlink|truncate|unlink|writeFile)$/;

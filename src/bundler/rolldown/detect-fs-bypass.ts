@@ -10,7 +10,7 @@ import { ENTRY_ID } from './bundle.ts';
 const FS_BYPASS_SPECIFIER = /(child_process|sqlite3?)['"]/;
 
 /** Code that clears the module cache, as import-fresh does, loads files that change. */
-const MODULE_CACHE = /\brequire\.cache\b/;
+const MODULE_CACHE = /\bdelete require\.cache\b/;
 
 /**
  * Calls that can't see private copies. They don't count in packages, because fs-extra and pino
@@ -54,7 +54,8 @@ export async function detectFsBypass(context: PluginContext): Promise<boolean> {
 
 async function hasBypass(file: string, code: string): Promise<boolean> {
   if (FS_BYPASS_SPECIFIER.test(code) || MODULE_CACHE.test(code)) return true;
-  if (findInstalledPackage(file)) return false;
+  const isGenerated = file.startsWith('\0');
+  if (isGenerated || findInstalledPackage(file)) return false;
   if (FS_BYPASS_CALLS.some((pattern) => pattern.test(code))) return true;
   // Most modules don't need to be parsed.
   return (SETUP_CALL.test(code) || code.includes('import(')) && searchSyntaxTree(file, code);
