@@ -23,9 +23,9 @@ const FS_BYPASS_CALLS = [
   /\b(lchmod|lchown|lutimes|mkdtempDisposable|mkstemp|openAsBlob)(Sync)?\b/,
   /\b(realpathSync\.native|watch|watchFile)\(|\bworker_threads['"]/,
   // The copy of a link is a regular file.
-  /\b(linkSync|symlinkSync|readlink(Sync)?|isSymbolicLink)\b/,
+  /(\blinkSync|LinkSync|[sS]ymlinkSync|readlink(Sync)?|isSymbolicLink)\b/,
   // Loaders with a computed path.
-  /\b(require(\.resolve)?|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))/,
+  /\b(require(\.resolve)?|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))|\(require\)/,
   // The previous pattern can't find the calls of a `require` function that has another name.
   /(?<!\brequire = )createRequire\([^)]*\)(?!\(['"][^'"]*['"]\))/,
 ];
