@@ -54,6 +54,12 @@ it.each([
   expect(await isDetected("import 'logger';")).toBe(expected);
 });
 
+it('a node that is too deeply nested to search gets real files', async () => {
+  expect(await isDetected(`export const load = (a) => import(a${' + a'.repeat(6000)});`)).toBe(
+    true,
+  );
+});
+
 /** In a twin, an asynchronous write never completes. */
 const ASYNC_WRITE =
   /^(appendFile|copyFile|cp|link|mkdir|open|rename|rm|rmdir|symlink|truncate|unlink|writeFile)$/;

@@ -58,7 +58,9 @@ async function hasBypass(file: string, code: string): Promise<boolean> {
   if (isGenerated || findInstalledPackage(file)) return false;
   if (FS_BYPASS_CALLS.some((pattern) => pattern.test(code))) return true;
   // Most modules don't need to be parsed.
-  return (SETUP_CALL.test(code) || code.includes('import(')) && searchSyntaxTree(file, code);
+  if (!SETUP_CALL.test(code) && !code.includes('import(')) return false;
+  // A very deep tree overflows the stack, which must not fail the build.
+  return searchSyntaxTree(file, code).catch(() => true);
 }
 
 /** Returns whether a module has a `SETUP_CALL` in a function or class, or imports a computed path. */
