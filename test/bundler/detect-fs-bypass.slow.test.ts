@@ -14,6 +14,8 @@ const { bundleNode } = createRequire(import.meta.url)('../../dist/node-bundler.j
 const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'detect-fs-bypass-')));
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
+fs.writeFileSync(join(root, 'config.json'), '{}');
+
 async function isDetected(code: string): Promise<boolean> {
   const file = join(root, 'node.ts');
   fs.writeFileSync(file, code);
@@ -22,7 +24,10 @@ async function isDetected(code: string): Promise<boolean> {
 
 it.each([
   ["process.loadEnvFile('.env');", false],
-  ['try { process.loadEnvFile(); } catch {}', false],
+  ['const load = () => process.loadEnvFile();', false],
+  ["const load = () => require('./config.json');", false],
+  ["const load = () => createRequire(import.meta.url)('./config.json');", true],
+  ["const handlers = { readdir: () => 'readdir' };", false],
   ["/* 設定を読み込む */ function run() {} process.loadEnvFile('.env');", false],
   ["const load = (): void => process.loadEnvFile('.env');", true],
   ["function load() { process.loadEnvFile('.env'); }", true],
