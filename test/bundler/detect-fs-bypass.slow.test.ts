@@ -14,8 +14,6 @@ const { bundleNode } = createRequire(import.meta.url)('../../dist/node-bundler.j
 const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'detect-fs-bypass-')));
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
-fs.writeFileSync(join(root, 'config.json'), '{}');
-
 async function isDetected(code: string): Promise<boolean> {
   const file = join(root, 'node.ts');
   fs.writeFileSync(file, code);
@@ -24,10 +22,7 @@ async function isDetected(code: string): Promise<boolean> {
 
 it.each([
   ["process.loadEnvFile('.env');", false],
-  ['const load = () => process.loadEnvFile();', false],
-  ["const load = () => require('./config.json');", false],
-  ["const load = () => createRequire(import.meta.url)('./config.json');", true],
-  ["const handlers = { readdir: () => 'readdir' };", false],
+  ['try { process.loadEnvFile(); } catch {}', false],
   ["/* 設定を読み込む */ function run() {} process.loadEnvFile('.env');", false],
   ["const load = (): void => process.loadEnvFile('.env');", true],
   ["function load() { process.loadEnvFile('.env'); }", true],

@@ -18,7 +18,7 @@ const MODULE_CACHE = /\bdelete require\.cache\b/;
  */
 const FS_BYPASS_CALLS = [
   // Functions that omit the copies from a real directory. `copySync` is from fs-extra.
-  /\b(copySync|cpSync|opendir(Sync)?|readdir)\b(?!['":])|\bglob\(/,
+  /\b(copySync|cpSync|opendir(Sync)?|readdir)\b|\bglob\(/,
   // Functions and threads that the simulator doesn't redirect.
   /\b(lchmod|lchown|lutimes|mkdtempDisposable|mkstemp|openAsBlob)(Sync)?\b/,
   /\b(realpathSync\.native|watch|watchFile)\(|\bworker_threads['"]/,
@@ -34,10 +34,8 @@ const FS_BYPASS_CALLS = [
  * Calls that count only in a function: `realpath`, which returns the path of a copy, and loaders with
  * a fixed path. At the top level, they set up the module, and the trials show whether they work.
  */
-const SETUP_CALL = /\brealpath(Sync)?\b|\bloadEnvFile\(\s*['"]|\brequire\.resolve\(\s*['"][./]/;
-
-/** A setup call if the module has `createRequire`. Otherwise, the required file is bundled. */
-const REQUIRE_FILE = /\b(require|createRequire\([^)]*\))\(\s*['"][./]/;
+const SETUP_CALL =
+  /\b(realpath(Sync)?\b|loadEnvFile\(|(require(\.resolve)?|createRequire\([^)]*\))\(\s*['"][./])/;
 
 /**
  * Returns whether a node may bypass the `fs` functions that the simulator redirects to private
@@ -59,20 +57,18 @@ async function hasBypass(file: string, code: string): Promise<boolean> {
   const isGenerated = file.startsWith('\0');
   if (isGenerated || findInstalledPackage(file)) return false;
   if (FS_BYPASS_CALLS.some((pattern) => pattern.test(code))) return true;
+  // Most modules don't need to be parsed.
+  if (!SETUP_CALL.test(code) && !code.includes('import(')) return false;
   // A very deep tree overflows the stack, which must not fail the build.
   return searchSyntaxTree(file, code).catch(() => true);
 }
 
-/** Returns whether a module has a setup call in a function or class, or imports a computed path. */
+/** Returns whether a module has a `SETUP_CALL` in a function or class, or imports a computed path. */
 async function searchSyntaxTree(file: string, code: string): Promise<boolean> {
-  const patterns = code.includes('createRequire') ? [SETUP_CALL, REQUIRE_FILE] : [SETUP_CALL];
-  const hasSetupCall = (text: string) => patterns.some((pattern) => pattern.test(text));
-  // Most modules don't need to be parsed.
-  if (!hasSetupCall(code) && !code.includes('import(')) return false;
   const { parseSync, Visitor } = await import('rolldown/utils');
   let isFound = false;
   const search = ({ start, end }: ESTree.Span) =>
-    (isFound ||= hasSetupCall(code.slice(start, end)));
+    (isFound ||= SETUP_CALL.test(code.slice(start, end)));
   new Visitor({
     ArrowFunctionExpression: search,
     FunctionDeclaration: search,
