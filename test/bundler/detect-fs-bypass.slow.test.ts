@@ -55,9 +55,9 @@ it.each([
 });
 
 it('a node that is too deeply nested to search gets real files', async () => {
-  expect(await isDetected(`export const load = (a) => import(a${' + a'.repeat(6000)});`)).toBe(
-    true,
-  );
+  expect(
+    await isDetected(`export const load = (file) => [''${" + 'a'".repeat(6000)}, import(file)];`),
+  ).toBe(true);
 });
 
 /** In a twin, an asynchronous write never completes. */
