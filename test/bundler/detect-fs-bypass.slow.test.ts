@@ -37,6 +37,7 @@ it.each([
   ["fsExtra.ensureSymlinkSync('a', 'b');", true],
   ["fsExtra.ensureLinkSync('a', 'b');", true],
   ['const load = (files) => files.map(require);', true],
+  ['(function (require) {})(require);', false],
   ["fs.linkSync('a', 'b');", true],
   ["fsExtra.copySync('data', 'backup');", true],
   ["const save = () => { fs.readdirSync('.'); fs.unlinkSync('a'); fs.lstatSync('b'); };", false],

@@ -25,7 +25,7 @@ const FS_BYPASS_CALLS = [
   // The copy of a link is a regular file.
   /(\blinkSync|LinkSync|[sS]ymlinkSync|readlink(Sync)?|isSymbolicLink)\b/,
   // Loaders with a computed path.
-  /\b(require(\.resolve)?|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))|\(require\)/,
+  /\b(require(\.resolve)?|loadEnvFile)\((?!\s*(['"][^'"]*['"])?[\s,]*\))|\.(map|forEach)\(require\)/,
   // The previous pattern can't find the calls of a `require` function that has another name.
   /(?<!\brequire = )createRequire\([^)]*\)(?!\(['"][^'"]*['"]\))/,
 ];
