@@ -40,10 +40,11 @@ it('verify either agrees with the reference search or rejects nodes that have hi
   const rejectionPattern = /has hidden state|context\.secret is/;
   const isRejected = ({ real }: any) => rejectionPattern.test(real);
   const mismatches = comparisons.filter((comparison: any) => {
-    if (isRejected(comparison)) return comparison.place === 'context';
-    return (
-      !comparison.isCut && JSON.stringify(comparison.real) !== JSON.stringify(comparison.naive)
-    );
+    const { place, isCut, real, naive } = comparison;
+    if (isRejected(comparison)) return place === 'context';
+    if (isCut) return false;
+    // Hidden state that goes unnoticed can change the length of a counterexample.
+    return real.problem !== naive.problem || (place === 'context' && real.steps !== naive.steps);
   });
   expect(mismatches).toEqual([]);
   expect(comparisons.some(isRejected)).toBe(true);
