@@ -32,8 +32,8 @@ it.each(cases)('verify rejects a node only if it $bug (seed $seed)', async ({ se
   };
   expect([await passesSimulation(correct), await passesSimulation(buggy)]).toEqual([true, false]);
 
-  // A deferred setup uses one timer on each node.
-  const timers = design.defersSetup ? 2 : 1;
+  // A deferred setup uses one timer on each node, and reverting a value uses another.
+  const timers = design.defersSetup ? 2 + Number(bug === 'reverts values in place') : 1;
   const bounds = { nodeCount: 2, operations: 1, timers, drops: random.index(2) };
   const accepted = await modelCheckMachine(correct, workload, bounds, view);
   expect({ design, ...accepted }).toMatchObject({ design, end: 'complete' });
