@@ -27,14 +27,15 @@ const QUICK_PAGES = new Set([
   'machines/flags/README.md',
 ]);
 
-/** Commands that need more processes, other hosts, or earlier runs. Their own tests cover them. */
+/** Commands that need a browser, more processes, other hosts, or earlier runs. Their own tests cover them. */
 const NEEDS_MORE =
-  /maelstate (member|worker|(test|explore) .*--nats)| store\/(\w+\/\d|wrong)|HOST(?!:4222)|:\/\/(?!HOST:4222|127\.0\.0\.1:428|localhost:428)|--postgres/;
+  /maelstate (member|worker|play .*\.py|(test|explore) .*--nats)| store\/(\w+\/\d|wrong)|HOST(?!:4222)|:\/\/(?!HOST:4222|127\.0\.0\.1:428|localhost:428)|--postgres/;
 
 const NAMES_CLONE_FILE = / (bin|machines|test)(\/|$)/;
 
 /** Files that a page assumes that the reader has, and the sources that stand in for them. */
 const STAND_INS = {
+  'lists.ts': 'machines/txn-list-append/txn-list-append.ts',
   'locks.ts': 'machines/locks/locks.ts',
   'locks.mts': 'machines/locks/locks.ts',
   'warehouse.ts': 'test/examples/marketplace/warehouse.ts',
