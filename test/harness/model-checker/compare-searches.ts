@@ -152,7 +152,7 @@ export async function compareSearches(
   // On stubborn links, delivering a message that has no effect is not a step.
   const getComparableSteps = (steps: number) => (bounds.links === 'stubborn' ? undefined : steps);
   return {
-    isCut: naive.isCut || !isFinished,
+    isCut: naive.isCut || (found === 'forever' && naive.mayWaitForever) || !isFinished,
     real: { problem: found, steps: getComparableSteps(real.steps ?? 0) },
     naive: {
       // If several violations have the same depth, the model checker can report any of them.
