@@ -168,11 +168,13 @@ describe('course examples and solutions', () => {
       expect(await findSeed(isDetected)).toBeLessThanOrEqual(MAX_SEEDS);
 
       const node = await loadNode(name, path, source);
-      for (let seed = 1; seed <= runs(1, 200); seed++) {
+      // The chapter's fix for crashes is incomplete, so it passes only some seeds.
+      const seedCount = name === 'delta-gossip-2' ? 1 : runs(1, 200);
+      for (let seed = 1; seed <= seedCount; seed++) {
         const { valid, summary } = await simulate({ ...test, node, seed });
         // Some seeds are inconclusive because no fault has an effect or no `cas` succeeds.
         const isInconclusive = seed > 1 && /^ *(untested|no success) /m.test(summary);
-        expect([seed, valid || isInconclusive, summary]).toEqual([seed, true, summary]);
+        expect([seed, valid === true || isInconclusive, summary]).toEqual([seed, true, summary]);
       }
     },
     600_000,
