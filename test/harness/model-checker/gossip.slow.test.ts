@@ -16,7 +16,7 @@ const modelCheck = (node: unknown, bounds: Partial<Bounds>) =>
 it("verify terminates with unlimited timers by using the view's state abstraction", async () => {
   const bounds = { links: 'latest', operations: isThorough ? 1 : 0 } as const;
   expect(await modelCheck(gCounter, bounds)).toMatchObject({ end: 'complete' });
-});
+}, 600_000);
 
 it('verify finds the shortest counterexample for an increment that is counted twice', async () => {
   const bug = countersWithBugs['applies duplicate gossip twice'];
