@@ -80,6 +80,8 @@ export async function runDurable(
       actors.find(({ id }) => id === owner)?.world.record(text);
     };
     const host = new Host({ ...environment, keep, log, ...time });
+    // An evicted actor keeps its wakeup, because the poller that would find it uses the real clock.
+    host.evict = (id) => Host.prototype.evict.call(host, id, Infinity);
     for (const { id } of actors)
       if (backend.runsActor?.(environment, id) ?? true) hosts.set(id, host);
     return host;
