@@ -13,6 +13,8 @@ const SECONDS = Number(process.env.KILL_SECONDS ?? 60);
 const NODES = process.env.KILL_NODES?.split(',') ?? ['broadcast', 'g-counter', 'lin-kv', 'kafka'];
 const KILLS_PER_SECOND = 2;
 const DOWN_SECONDS = 0.3;
+/** The load continues after the kills, because a busy host may not elect a leader between them. */
+const RECOVERY_SECONDS = 4;
 const lab = fileURLToPath(new URL('../../bin/lab', import.meta.url));
 const bin = (name) => fileURLToPath(new URL(`../../bin/${name}`, import.meta.url));
 
@@ -30,7 +32,7 @@ for (const name of NODES) {
     const schedule = join(folder, `${name}-${run}.json`);
     writeFileSync(schedule, JSON.stringify(generateKillSchedule()));
     process.stdout.write(`\n${name}, run ${run} of ${RUNS}\n`);
-    const load = `--node-count 5 --concurrency 10 --rate 200 --time-limit ${SECONDS}`;
+    const load = `--node-count 5 --concurrency 10 --rate 200 --time-limit ${SECONDS + RECOVERY_SECONDS}`;
     const command = `test -w ${name} --bin ${bin(name)} --disk keep --schedule ${schedule} ${load}`;
     const args = [lab, ...command.split(' ')];
     status = spawnSync(process.execPath, args, { cwd: folder, stdio: 'inherit' }).status ?? 1;

@@ -12,6 +12,7 @@ it.each(some(['broadcast', 'lin-kv', 'g-counter'], 2))(
       encoding: 'utf8',
       env: { ...process.env, KILL_RUNS: '1', KILL_SECONDS: String(runs(3, 10)), KILL_NODES: node },
     });
+    expect(stdout).toMatch(/(?<!IN)VALID/);
     expect([status, stdout]).toEqual([0, expect.stringMatching(/effects {2}\d+ nodes? killed/)]);
   },
   120_000,
