@@ -147,8 +147,8 @@ export async function compareSearches(
     naive.problems.map(getViolationName),
   ];
   // The replay of a violation continues without faults, and reports a message loop instead if the
-  // node also has one. The reference search stops at the violation.
-  if (expectedNames.length > 0) expectedNames.push('Possible infinite loop');
+  // node also has one.
+  if (found === 'Possible infinite loop' && naive.hasMessageLoop?.()) expectedNames.push(found);
   // On stubborn links, delivering a message that has no effect is not a step.
   const getComparableSteps = (steps: number) => (bounds.links === 'stubborn' ? undefined : steps);
   return {
