@@ -11,6 +11,8 @@ import { isThorough } from '../../../support/runs.ts';
 const file = join(import.meta.dirname, '../../../support/actors/arbitrary-values.ts');
 const dataDir = mkdtempSync(join(tmpdir(), 'maelstate-values-'));
 const seeds = Array.from({ length: isThorough ? 300 : 20 }, (_, index) => index + 1);
+// This seed is an error that refers to one long string 20,000 times.
+if (!isThorough) seeds.push(33);
 let service: ServiceProcess | undefined;
 
 afterAll(async () => {
