@@ -132,7 +132,7 @@ describeOnPostgres('actors that are loaded on demand', () => {
       }
     }
     expect(matchCount).toBeGreaterThan(50);
-  });
+  }, 600_000);
 
   test('are not read by a count or by a list whose filter excludes them', async () => {
     const first = await start(parcel);
