@@ -4,7 +4,6 @@ import { chownSync, existsSync, mkdtempSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import pg from 'pg';
 import { waitUntil } from '../wait-until.ts';
@@ -113,6 +112,11 @@ export class PostgresServer {
     return replica;
   }
 
+  /** Turns a replica into a primary. */
+  async promote(): Promise<void> {
+    await this.#run(getProgram('pg_ctl'), ['promote', '--wait', '-D', 'data']);
+  }
+
   /** Enables TLS with a self-signed certificate for `localhost`, and returns the certificate's path. Requires `openssl`. */
   async enableTls(): Promise<string> {
     const request =
@@ -146,10 +150,12 @@ export class PostgresServer {
     );
     child.stderr.on('data', (chunk) => (this.log = this.log.slice(-100_000) + chunk));
     this.#child = child;
-    for (; child.exitCode === null; await delay(50)) {
-      if (await this.query('SELECT').catch(() => undefined)) return;
-    }
-    throw new Error(`PostgreSQL exited with status ${child.exitCode}`);
+    await waitUntil(() => {
+      if (child.exitCode !== null)
+        throw new Error(`PostgreSQL exited with status ${child.exitCode}`);
+      // A replica rejects every SELECT if the default isolation level is serializable.
+      return this.query('SHOW port').catch(() => undefined);
+    }, 'PostgreSQL accepts connections');
   }
 
   async stop(): Promise<void> {
