@@ -124,12 +124,14 @@ export class Workload {
     const { ticks } = await this.#readTotals();
     await waitUntil(async () => {
       const totals = await this.#readTotals();
-      if (totals.deposits < transferCount || totals.ticks <= ticks) return false;
+      if (totals.deposits < transferCount) return false;
       // Later transfers could make up for a transfer that is stuck in the outbox.
       const target = this.#pick(this.#deployment.processes);
       const { body } = await this.#deployment.request(target, 'POST', '/undelivered', {});
       return body?.events?.every(({ sentAt }: { sentAt: string }) => sentAt >= startedAt);
-    }, 'the transfers arrive and a timer fires');
+    }, 'the transfers arrive');
+    // After many crashes, an actor can wait for 64 seconds while another one restarts.
+    await waitUntil(async () => (await this.#readTotals()).ticks > ticks, 'a timer fires', 120_000);
   }
 
   /** Stops the clients, and checks that every account holds exactly the money in the ledger. */
