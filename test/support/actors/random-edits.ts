@@ -73,6 +73,8 @@ function isDetectable({ old, next, edits }: Deployment): boolean {
     'renumber the bundle',
     'toggle the minifier',
   );
+  const isNumbered = old.elements.filter(({ style }) => style === 'numbered').length > 1;
+  if (old.kind === 'invoke' && isNumbered && has('remove') && has('change a target')) return false;
   return !(has('add') && has('remove')) && !(has('reorder') && (isAlike || changesCode));
 }
 

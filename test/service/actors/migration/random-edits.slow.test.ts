@@ -21,6 +21,8 @@ test('one compatible edit blocks no actor unless the state has lookalikes', asyn
       others.length === 0 &&
       edit !== 'remove' &&
       edit !== 'change a target' &&
+      // A minifier can turn an added function into a lookalike.
+      !(edit === 'add' && next.isMinified) &&
       !hasLookalikes(next),
   );
   const property = fc.asyncProperty(compatible, async (deployment) => {
