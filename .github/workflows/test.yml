@@ -41,7 +41,7 @@ jobs:
 
   slow:
     runs-on: ubuntu-latest
-    timeout-minutes: 150
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@v6
         with:
