@@ -63,6 +63,9 @@ export const hasLookalikes = ({ elements }: Version) =>
     (style) => elements.filter((element) => element.style === style).length > 1,
   );
 
+const listNumbered = ({ elements }: Version) =>
+  elements.filter(({ style }) => style === 'numbered');
+
 /** Excludes the edits that the manual lists as undetectable. */
 function isDetectable({ old, next, edits }: Deployment): boolean {
   const has = (...names: Deployment['edits']) => names.some((name) => edits.includes(name));
@@ -73,8 +76,9 @@ function isDetectable({ old, next, edits }: Deployment): boolean {
     'renumber the bundle',
     'toggle the minifier',
   );
-  const isNumbered = old.elements.filter(({ style }) => style === 'numbered').length > 1;
-  if (old.kind === 'invoke' && isNumbered && has('remove') && has('change a target')) return false;
+  const [before, after] = [listNumbered(old), listNumbered(next)];
+  const isRetargeted = after.some(({ target }) => target === 'closed');
+  if (old.kind === 'invoke' && after.length < before.length && isRetargeted) return false;
   return !(has('add') && has('remove')) && !(has('reorder') && (isAlike || changesCode));
 }
 

@@ -22,7 +22,11 @@ test('one compatible edit blocks no actor unless the state has lookalikes', asyn
       edit !== 'remove' &&
       edit !== 'change a target' &&
       // A minifier can turn an added function into a lookalike.
-      !(edit === 'add' && next.isMinified) &&
+      !(
+        edit === 'add' &&
+        next.isMinified &&
+        next.elements.some(({ style }) => style === 'numbered')
+      ) &&
       !hasLookalikes(next),
   );
   const property = fc.asyncProperty(compatible, async (deployment) => {
