@@ -127,7 +127,9 @@ async function inject(
   // A stall on a loaded host is another fault: no process can reach the database.
   const stallsBefore = deployment.stallCount;
   const countStalls = () => deployment.stallCount - stallsBefore;
-  if (deployment.processes.some(({ build }) => build.entry !== entry)) {
+  // Crash counts would add up across faults and delay actors for minutes. A graceful restart resets them.
+  const hasSuspects = deployment.log.split('FAULT: ').at(-2)?.includes('Restart delayed');
+  if (hasSuspects || deployment.processes.some(({ build }) => build.entry !== entry)) {
     // Each entry point compiles the machine differently, so with shards, returning to one would be a rollback.
     const { version } = (deployment.processes[0] as ServiceProcess).build;
     workload.mayReject = hasShards;

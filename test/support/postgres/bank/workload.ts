@@ -130,8 +130,10 @@ export class Workload {
       const { body } = await this.#deployment.request(target, 'POST', '/undelivered', {});
       return body?.events?.every(({ sentAt }: { sentAt: string }) => sentAt >= startedAt);
     }, 'the transfers arrive');
+    const hasTicked = async () => (await this.#readTotals()).ticks > ticks;
     // After many crashes, an actor can wait for 64 seconds while another one restarts.
-    await waitUntil(async () => (await this.#readTotals()).ticks > ticks, 'a timer fires', 120_000);
+    const isSuspect = this.#deployment.log.includes('clock: Restart delayed');
+    await waitUntil(hasTicked, 'a timer fires', isSuspect ? 120_000 : undefined);
   }
 
   /** Stops the clients, and checks that every account holds exactly the money in the ledger. */
