@@ -74,7 +74,7 @@ export class Session {
       .replace('0.0.0.0', '127.0.0.1')
       .replace('curl -N', 'curl -N --max-time 1')
       .replace(/--inspect\b(?!=)/, `--inspect=ws://${address}`)
-      .replaceAll(/(localhost|127\.0\.0\.1):428\d/g, address)
+      .replaceAll(/(localhost|127\.0\.0\.1):428\d\b/g, address)
       .replace('nats://HOST:4222', this.#natsUrl);
   }
 
