@@ -77,8 +77,8 @@ function isDetectable({ old, next, edits }: Deployment): boolean {
     'toggle the minifier',
   );
   const [before, after] = [listNumbered(old), listNumbered(next)];
-  const isRetargeted = after.some(({ target }) => target === 'closed');
-  if (old.kind === 'invoke' && after.length < before.length && isRetargeted) return false;
+  const hasTarget = after.some(({ target }) => target !== undefined);
+  if (old.kind === 'invoke' && after.length < before.length && hasTarget) return false;
   return !(has('add') && has('remove')) && !(has('reorder') && (isAlike || changesCode));
 }
 
