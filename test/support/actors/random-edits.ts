@@ -78,7 +78,8 @@ function isDetectable({ old, next, edits }: Deployment): boolean {
   );
   const [before, after] = [listNumbered(old), listNumbered(next)];
   const hasTarget = after.some(({ target }) => target !== undefined);
-  if (old.kind === 'invoke' && after.length < before.length && hasTarget) return false;
+  const keepsIds = before.every(({ name }) => name !== undefined) && !has('change a name');
+  if (old.kind === 'invoke' && after.length < before.length && hasTarget && !keepsIds) return false;
   return !(has('add') && has('remove')) && !(has('reorder') && (isAlike || changesCode));
 }
 
