@@ -45,12 +45,21 @@ export function createLab(env?: NodeJS.ProcessEnv) {
   });
 
   /** Starts `maelstate` in the temporary directory or in one of its subdirectories. */
-  const start = (args: string[], subfolder?: string) => launch(labBin, args, subfolder);
+  const start = (args: string[], subfolder?: string, variables?: NodeJS.ProcessEnv) =>
+    launch(labBin, args, subfolder, variables);
 
-  function launch(file: string, args: string[], subfolder = '.'): StartedLab {
+  function launch(
+    file: string,
+    args: string[],
+    subfolder = '.',
+    variables?: NodeJS.ProcessEnv,
+  ): StartedLab {
     const cwd = join(folder, subfolder);
     mkdirSync(cwd, { recursive: true });
-    const child = spawn(file, args, { cwd, ...(env && { env }) });
+    const child = spawn(file, args, {
+      cwd,
+      ...((env ?? variables) && { env: { ...(env ?? process.env), ...variables } }),
+    });
     children.push(child);
     const output = { stdout: '', stderr: '' };
     child.stdout.on('data', (chunk) => (output.stdout += chunk));
