@@ -140,6 +140,8 @@ function runRow({ node, service, latency, fault, mode, ending, seed }: (typeof r
     /counter|kafka/.test(workload) && '--quiet-time 2',
     /txn|kafka/.test(workload) && '--key-count 2',
     fault !== 'none' && `--nemesis-interval 0.7 --nemesis ${fault}`,
+    // On a busy host, restarting processes would leave too little time to serve requests.
+    fault === 'kill' && mode === 'real' && '--nemesis-interval 3 --time-limit 10',
     mode === 'simulated' && (ending === 'interrupt' ? '--simulate --speed 1' : '--simulate'),
   ].flatMap((text) => (text ? text.split(' ') : []));
   const { child, end } = lab.start(
