@@ -205,6 +205,19 @@ const cases: [title: string, workload: string, steps: Step[], found: ExpectedFin
     { undecided: ['unknown', true], duplicated: warning },
   ],
   [
+    'a message that is skipped after a poll of null',
+    'kafka',
+    [
+      ...[0, 1, 2].map((offset) => send(11 + offset, offset)),
+      poll([0, 11]),
+      ['poll', [['poll']], 'ok', [['poll', { 1: null }]]],
+      poll([2, 13]),
+      ['crash', null, 'info'],
+      poll([0, 11], [1, 12], [2, 13]),
+    ],
+    { 'poll-skip': warning },
+  ],
+  [
     'a correct committed offset',
     'kafka',
     [send(11, 0), send(12, 1), poll([0, 11], [1, 12]), assign({ 1: 1 })],
