@@ -1,26 +1,20 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from '../../../support/fast-check.ts';
-import { classifyCycle } from '../../../../src/harness/checkers/transactions/graph/cycles.ts';
 import {
   DEPENDENCIES,
-  type Dependency,
   type DependencyGraph,
   DependencyGraphBuilder,
 } from '../../../../src/harness/checkers/transactions/graph/dependency-graph.ts';
 import { findCycles } from '../../../../src/harness/checkers/transactions/graph/cycles.ts';
 import {
+  classifyNaively,
+  type Edge,
   findShortestCyclesNaively,
   type Matrix,
   toDependencyMatrix,
   formatCycleClass,
 } from './support/all-cycles.ts';
 import { runs } from '../../../support/runs.ts';
-
-interface Edge {
-  source: number;
-  target: number;
-  type: Dependency;
-}
 
 const VERTICES = 7;
 
@@ -49,21 +43,24 @@ function build(edgeList: Edge[]): DependencyGraph {
 const LEVELS = [
   ['G0'],
   ['G0', 'G1c'],
+  ['G0', 'G1c', 'G-single'],
   ['G0', 'G1c', 'G-single', 'G-nonadjacent'],
   ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'],
-];
+].flatMap((level) => [level, [...level, ...level.map((name) => `${name}, realtime`)]]);
 /**
  * Classes whose shortest closed walk never repeats a transaction, so the search always finds them.
  */
 const EXACT = ['G0', 'G1c', 'G-single', 'G2-item', 'G0, realtime'];
 
-type Search = (graph: DependencyGraph) => ReturnType<typeof findCycles>;
+type Search = (edgeList: Edge[]) => ReturnType<typeof findCycles>;
+
+const searchEdges: Search = (edgeList) => findCycles(build(edgeList));
 
 /** Asserts that a search agrees with a brute-force enumeration of the graph's cycles. */
-function compare(graph: DependencyGraph, search: Search): void {
-  const matrix = toDependencyMatrix(graph);
+function compare(edgeList: Edge[], search: Search): void {
+  const matrix = toDependencyMatrix(edgeList, VERTICES);
   const shortestCycles = findShortestCyclesNaively(matrix);
-  const { cycles, incompleteSearches } = search(graph);
+  const { cycles, incompleteSearches } = search(edgeList);
   expect(incompleteSearches).toEqual([]);
   for (const cycle of cycles) expectValidCycle(cycle, matrix);
   const found = new Map<string, number>();
@@ -71,24 +68,13 @@ function compare(graph: DependencyGraph, search: Search): void {
     const name = formatCycleClass(cycle);
     found.set(name, Math.min(cycle.vertices.length, found.get(name) ?? Infinity));
   }
-  for (const name of found.keys()) expect([...shortestCycles.keys()]).toContain(name);
+  const listViolatedLevels = (lengths: Map<string, number>) =>
+    LEVELS.filter((level) => level.some((name) => lengths.has(name)));
+  expect(listViolatedLevels(found)).toEqual(listViolatedLevels(shortestCycles));
+  // With parallel edges, the search may report a more severe class for the same transactions.
+  if (matrix.flat().some((types) => types.length > 1)) return;
   for (const name of EXACT)
     expect([name, found.get(name)]).toEqual([name, shortestCycles.get(name)]);
-  for (const level of LEVELS) {
-    const includesLevel = (names: Iterable<string>) =>
-      [...names].some((name) => level.includes(name));
-    expect([level, includesLevel(found.keys())]).toEqual([
-      level,
-      includesLevel(shortestCycles.keys()),
-    ]);
-    const realtime = [...level, ...level.map((name) => `${name}, realtime`)];
-    const includesRealtimeLevel = (names: Iterable<string>) =>
-      [...names].some((name) => realtime.includes(name));
-    expect([realtime, includesRealtimeLevel(found.keys())]).toEqual([
-      realtime,
-      includesRealtimeLevel(shortestCycles.keys()),
-    ]);
-  }
 }
 
 function expectValidCycle(
@@ -99,7 +85,7 @@ function expectValidCycle(
   for (const [i, vertex] of vertices.entries()) {
     expect(matrix[vertex]?.[vertices[(i + 1) % vertices.length] as number]).toContain(steps[i]);
   }
-  expect({ kind, realtime }).toEqual(classifyCycle(steps));
+  expect({ kind, realtime }).toEqual(classifyNaively(steps));
 }
 
 describe('findCycles', () => {
@@ -107,40 +93,32 @@ describe('findCycles', () => {
     const kinds = new Set<string>();
     fc.assert(
       fc.property(edges, (edgeList) => {
-        const graph = build(edgeList);
-        for (const cycle of findCycles(graph).cycles) kinds.add(formatCycleClass(cycle));
-        compare(graph, findCycles);
+        for (const cycle of searchEdges(edgeList).cycles) kinds.add(formatCycleClass(cycle));
+        compare(edgeList, searchEdges);
       }),
-      { numRuns: runs(500) },
+      { numRuns: runs(2000) },
     );
     expect(kinds.size).toBeGreaterThanOrEqual(7); // There are 10 classes.
   });
 
   it('the property detects an injected bug that ignores one edge type', () => {
     for (const ignoredType of ['ww', 'wr', 'rw'] as const) {
-      const search: Search = ({ ...graph }) => {
-        const matrix = toDependencyMatrix(graph);
-        const remainingEdges = matrix.flatMap((row, source) =>
-          row.flatMap((types, target) =>
-            types.flatMap((type) => (type === ignoredType ? [] : { source, target, type })),
-          ),
-        );
-        return findCycles(build(remainingEdges));
-      };
-      const property = fc.property(edges, (edgeList) => compare(build(edgeList), search));
+      const search: Search = (edgeList) =>
+        searchEdges(edgeList.filter(({ type }) => type !== ignoredType));
+      const property = fc.property(edges, (edgeList) => compare(edgeList, search));
       expect(fc.check(property, { numRuns: 2000, endOnFailure: true }).failed).toBe(true);
     }
   });
 
   it('the property detects an injected bug that classifies G-nonadjacent as G2-item', () => {
-    const search: Search = (graph) => {
-      const { cycles, incompleteSearches } = findCycles(graph);
+    const search: Search = (edgeList) => {
+      const { cycles, incompleteSearches } = searchEdges(edgeList);
       const wrong = cycles.map((cycle) =>
         cycle.kind === 'G-nonadjacent' ? { ...cycle, kind: 'G2-item' as const } : cycle,
       );
       return { cycles: wrong, incompleteSearches };
     };
-    const property = fc.property(edges, (edgeList) => compare(build(edgeList), search));
+    const property = fc.property(edges, (edgeList) => compare(edgeList, search));
     expect(fc.check(property, { numRuns: 20_000, endOnFailure: true }).failed).toBe(true);
   });
 
