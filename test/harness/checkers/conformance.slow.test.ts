@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from '@jest/globals';
 import { checkHistory } from '../../../src/harness/results/check-history.ts';
 import {
@@ -135,7 +135,7 @@ describe('check on small histories recorded with Maelstrom 0.2.5', () => {
     const differing = histories.flatMap(
       ({ workload, availability, consistencyModel, ...entry }) => {
         // A history can also be saved as a single JSON array.
-        writeFileSync(file, entry.history.length > 0 ? JSON.stringify(entry.history) : '');
+        writeFileSync(file, entry.history.length > 0 ? JSON.stringify(entry.history) : '\n');
         const settings = consistencyModel && { consistencyModels: [consistencyModel] };
         const results = check(
           { ...entry, workload, file, recorded: { test: { availability } } },
@@ -149,6 +149,31 @@ describe('check on small histories recorded with Maelstrom 0.2.5', () => {
     expect(Object.fromEntries(differing.map(({ name, ours }) => [name, ours]))).toEqual(
       JSON.parse(read('small-differences.json')),
     );
+  });
+});
+
+describe('check on generated histories', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'corpus-'));
+  afterAll(() => rmSync(directory, { recursive: true }));
+
+  it('returns the verdicts of Maelstrom 0.2.4', () => {
+    const corpus = readFileSync(join(import.meta.dirname, '../conformance/corpus.ndjson.gz'));
+    const entries = gunzipSync(corpus).toString().trimEnd().split('\n');
+    const file = join(directory, 'history.ndjson');
+    const differing = entries.flatMap((entry) => {
+      const { id, workload, models, events, valid, stats } = JSON.parse(entry);
+      let time = 0;
+      const lines = events.map(([type, process, f, value, others]: any[], index: number) => {
+        time = others?.time ?? time + 1e6;
+        return JSON.stringify({ index, time, type, process, f, value, ...others });
+      });
+      writeFileSync(file, lines.join('\n'));
+      const settings = models ? { consistencyModels: models } : {};
+      const ours = check({ name: id, workload, file, recorded: {} }, settings);
+      return ours.workload['valid?'] === valid && ours.stats['valid?'] === stats ? [] : id;
+    });
+    expect(entries).toHaveLength(1017);
+    expect(differing).toEqual([]);
   });
 });
 
