@@ -20,17 +20,21 @@ export interface JournalDivergence {
  */
 export function findDivergence(files: readonly [string, string]): JournalDivergence | undefined {
   const journals = files.map((file) => readLines(file, (text) => text));
-  for (let common = 0; ; common++) {
-    const texts = journals.map((journal) => journal.next().value as string | undefined);
-    if (texts[0] === texts[1]) {
-      if (texts[0] === undefined) return undefined;
-      continue;
+  try {
+    for (let common = 0; ; common++) {
+      const texts = journals.map((journal) => journal.next().value as string | undefined);
+      if (texts[0] === texts[1]) {
+        if (texts[0] === undefined) return undefined;
+        continue;
+      }
+      const next = texts.map(
+        (text, side) => text && parseLine(text, `${files[side]}, line ${common + 1}`),
+      );
+      // Lines that differ only in property order are equal.
+      if (!isSameJson(next[0], next[1])) return { common, next: next as JournalDivergence['next'] };
     }
-    const next = texts.map(
-      (text, side) => text && parseLine(text, `${files[side]}, line ${common + 1}`),
-    );
-    // Lines that differ only in property order are equal.
-    if (!isSameJson(next[0], next[1])) return { common, next: next as JournalDivergence['next'] };
+  } finally {
+    for (const journal of journals) journal.return(undefined); // Closes the file.
   }
 }
 
