@@ -1,0 +1,150 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from '@jest/globals';
+import actorStore from '../../../src/service/actors/store/actors.ts';
+import { actorsNode } from '../../../src/service/actors/actors-node.ts';
+import { simulate } from '../../../src/testing.ts';
+import { stringifyExact } from '../../../src/node/wire/exact-json.ts';
+import { builtInWorkloads } from '../../../src/harness/workloads/built-in.ts';
+import { checkHistory } from '../../../src/harness/results/check-history.ts';
+import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
+import { resolveWorkloadSettings } from '../../../src/harness/workloads/generators/settings.ts';
+import order from '../../support/actors/order.ts';
+import fc from '../../support/fast-check.ts';
+import { readRecorded } from '../../support/histories/recorded.ts';
+import { buildSequentialHistory } from '../../support/histories/sequential-history.ts';
+import { eventToEdn } from '../../support/histories/to-edn.ts';
+import { runs } from '../../support/runs.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'history-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const runFile = join(import.meta.dirname, '../../compatibility/runs/9725683/run.json');
+const run = JSON.parse(readFileSync(runFile, 'utf8'));
+
+const history = `{:index 0, :time 0, :type :invoke, :process 0, :f :add, :value 1}
+{:index 1, :time 1, :type :ok, :process 0, :f :add, :value 1}
+{:index 2, :time 2, :type :invoke, :process 1, :f :read, :value nil}
+{:index 3, :time 3, :type :ok, :process 1, :f :read, :value []}`;
+
+it.each<[string, string, boolean | string, object]>([
+  ['history.edn', 'an interrupted run', 'unknown', { ...run, end: 'interrupted' }],
+  ['history.edn', 'a killed run', 'unknown', { ...run, end: undefined }],
+  ['history.edn', 'a completed run', false, { ...run, end: 'completed' }],
+  ['history.edn', 'a run whose node crashed', 'unknown', { ...run, end: 'failed' }],
+  ['history.edn', 'another tool', false, { end: 'interrupted' }],
+  ['other.edn', 'an interrupted run', false, { ...run, end: 'interrupted' }],
+])('%s without final reads in the directory of %s has the verdict %s', (name, _, valid, saved) => {
+  writeFileSync(join(folder, 'run.json'), JSON.stringify(saved));
+  writeFileSync(join(folder, name), history);
+  expect(checkHistory(join(folder, name), findWorkload('g-set'), {})['valid?']).toBe(valid);
+});
+
+const names = builtInWorkloads.map(({ name }) => name);
+
+const getSettings = (workload: string) =>
+  workload === 'txn-rw-register' ? { consistencyModels: ['read-committed'] } : {};
+
+/** Returns the verdict and the strict verdict of an interrupted run, which both formats must give. */
+function checkInterrupted(name: string, events: object[], goal?: number | 'total') {
+  const workload = findWorkload(name);
+  writeFileSync(join(folder, 'run.json'), JSON.stringify({ ...run, end: 'interrupted' }));
+  const formats = { edn: eventToEdn, ndjson: (event: object) => stringifyExact(event) };
+  const [edn, json] = Object.entries(formats).map(([extension, format]) => {
+    const file = join(folder, `history.${extension}`);
+    writeFileSync(file, events.map(format).join('\n'));
+    const results = checkHistory(
+      file,
+      workload,
+      resolveWorkloadSettings(workload, getSettings(name)),
+      goal,
+    );
+    return [results['valid?'], results['strictly-valid?']];
+  });
+  expect(edn).toEqual(json);
+  return json;
+}
+
+const invalid = [false, false];
+const unknown = ['unknown', 'unknown'];
+
+it.each<[string, string, unknown[]]>([
+  ['unique-ids', 'repeated-by-one-node', invalid],
+  ['kafka', 'offset-given-twice', invalid],
+  ['lin-kv', 'stale-reads', invalid],
+  ['txn-list-append', 'appends-twice', invalid],
+  ['txn-rw-register', 'aborted-but-kept', invalid],
+  ['g-counter', 'loses-every-10th', invalid],
+  ['g-set', 'never-added', ['unknown', false]],
+  ['g-set', 'acknowledged-but-dropped', unknown],
+  ['kafka', 'tail-never-shown', unknown],
+  ['unique-ids', 'all-refused', unknown],
+])('the %s test %s without its last event has the verdicts %j', (workload, name, verdicts) => {
+  expect(checkInterrupted(workload, readRecorded(workload, name).slice(0, -1))).toEqual(verdicts);
+});
+
+it('only a failure under a goal of total availability makes an interrupted test invalid', () => {
+  const events = buildSequentialHistory([
+    ['generate', null, 'ok', 1],
+    ['generate', null, 'fail'],
+  ]);
+  expect(checkInterrupted('unique-ids', events, 'total')).toEqual(invalid);
+  expect(checkInterrupted('unique-ids', events, 0.9)).toEqual(unknown);
+  expect(checkInterrupted('unique-ids', events.slice(0, -1), 'total')).toEqual(unknown);
+});
+
+it.each(names)('a correct %s test is unknown wherever it is interrupted', async (workload) => {
+  const { history: events, valid } = await simulate({
+    node:
+      workload === 'actors'
+        ? actorsNode(order, actorStore, 'order')
+        : (await import(`../../../machines/${workload}/${workload}.ts`)).default,
+    workload,
+    settings: getSettings(workload),
+    nodeCount: 3,
+    concurrency: 6,
+    timeLimit: 3,
+    rate: 30,
+    latency: 20,
+  });
+  expect(valid).toBe(true);
+  const lengths = [1, 2, 3, events.length - 2, events.length - 1, events.length];
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: events.length }), (length) => {
+      expect(checkInterrupted(workload, events.slice(0, length))).toEqual(unknown);
+    }),
+    { numRuns: runs(20), examples: lengths.map((length): [number] => [length]) },
+  );
+});
+
+it.each(names)('an empty file is an unknown %s history', (name) => {
+  const [file, workload] = [join(folder, 'export.edn'), findWorkload(name)];
+  writeFileSync(file, '');
+  const results = checkHistory(file, workload, resolveWorkloadSettings(workload, {}));
+  expect([results['valid?'], results['strictly-valid?']]).toEqual(unknown);
+});
+
+it("a custom checker's finding is unknown while an operation is pending", () => {
+  const custom = { ...findWorkload('unique-ids'), createSource: () => ({}) as never };
+  const events = buildSequentialHistory([7, 7, 8].map((id) => ['generate', null, 'ok', id]));
+  const file = join(folder, 'custom.ndjson');
+  const verdicts = [events, events.slice(0, -1)].map((list) => {
+    writeFileSync(file, list.map((event) => JSON.stringify(event)).join('\n'));
+    return checkHistory(file, custom, {})['valid?'];
+  });
+  expect(verdicts).toEqual([false, 'unknown']);
+});
+
+it('checking a history closes its file, also after an error', () => {
+  const file = join(folder, 'other.edn');
+  const check = (text: string) => {
+    writeFileSync(file, text);
+    return checkHistory(file, findWorkload('g-set'), {});
+  };
+  const before = readdirSync('/dev/fd').length;
+  check(history);
+  expect(() => check('{"type":\n{}')).toThrow('line 1');
+  expect(() => check('BZh')).toThrow('bunzip2');
+  expect(readdirSync('/dev/fd').length).toBeLessThanOrEqual(before);
+});
