@@ -10,11 +10,11 @@ export function SummaryList({ rows }: { rows: readonly Row[] }) {
   return (
     <dl class="summary">
       {groupRows(rows).map((group) => {
-        const [name, , severityClass] = group[0] as Row;
+        const [name, , kind] = group[0] as Row;
         const lines = group.flatMap(([, text]) => text.split('\n'));
-        const visibleLineCount = lines.length > MAX_LINES ? 1 : lines.length;
+        const visibleLineCount = lines.length > MAX_LINES && kind !== 'code' ? 1 : lines.length;
         return (
-          <div key={name} class={severityClass ?? ''}>
+          <div key={name} class={kind ?? ''}>
             <dt>{name}</dt>
             <dd>
               {lines.slice(0, visibleLineCount).join('\n')}

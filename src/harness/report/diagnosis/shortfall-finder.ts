@@ -20,6 +20,7 @@ interface Shortfall {
    */
   why: string[];
   asks?: string[];
+  isKill?: boolean;
   operations: CauseOperation[];
 }
 
@@ -64,7 +65,8 @@ export function createShortfallFinder(
     });
     const pronoun = killClauses.length > 1 ? 'they' : 'it';
     const explanation = `${formatWordList(killClauses)} before ${pronoun} replicated acknowledged adds that total ${sumDeltas(lost)}`;
-    return [{ ...toExplanation(explanation, sumDeltas(lost), missingAmount), operations: lost }];
+    const cause = toExplanation(explanation, sumDeltas(lost), missingAmount);
+    return [{ ...cause, operations: lost, isKill: cause.why.length > 0 }];
   };
   const findAddsLostInPartitions = (reader: string, missingAmount: number): Shortfall[] => {
     const partitions = schedule.flatMap((fault) => {

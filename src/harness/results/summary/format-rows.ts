@@ -3,9 +3,14 @@ import { plainScreen, type Screen } from './screen.ts';
 
 /**
  * A labeled row of a summary. The kinds `bad` and `doubt` color the row as an error or a warning. A
- * `copy` row is never wrapped, so that users can copy it.
+ * `copy` row is never wrapped, so that users can copy it. A `code` row is preformatted, and isn't
+ * wrapped either.
  */
-export type Row = [name: string, text: string, kind?: 'bad' | 'doubt' | 'copy' | undefined];
+export type Row = [
+  name: string,
+  text: string,
+  kind?: 'bad' | 'doubt' | 'copy' | 'code' | undefined,
+];
 
 /** The minimum width of the label column. */
 const MIN_LABEL_WIDTH = 10;
@@ -24,24 +29,25 @@ export function formatSummaryRows(rows: readonly Row[], screen: Screen = plainSc
     .map((row, index) => {
       const [, , kind] = row;
       const [, , previousKind] = rows[index - 1] ?? [];
-      const startsSection = isProblem(previousKind) && !isProblem(kind);
+      const startsSection =
+        previousKind === 'code' || (isProblem(previousKind) && !isProblem(kind));
       return (startsSection ? '\n' : '') + formatRow(row, nameWidth, screen);
     })
     .join('\n');
 }
 
-function isProblem(kind: Row[2]): boolean {
+function isProblem(kind: Row[2]): kind is 'bad' | 'doubt' {
   return kind === 'bad' || kind === 'doubt';
 }
 
 function formatRow([name, text, kind]: Row, nameWidth: number, screen: Screen): string {
   const indent = ' '.repeat(nameWidth) + GAP;
   const { width = 0 } = screen;
-  const shouldWrap = width >= MIN_WRAP_WIDTH && kind !== 'copy';
+  const shouldWrap = width >= MIN_WRAP_WIDTH && kind !== 'copy' && kind !== 'code';
   const lines = toPrintableText(text)
     .split('\n')
     .flatMap((line) => (shouldWrap ? wrap(line, width - indent.length) : [line]));
-  const tone = kind === 'copy' ? undefined : kind;
+  const tone = isProblem(kind) ? kind : undefined;
   const paint = (line: string) => (tone ? screen.paint(tone, line) : line);
   const first = screen.paint(tone ?? 'name', toPrintableText(name).padStart(nameWidth)) + GAP;
   return lines.map((line, index) => (index === 0 ? first : indent) + paint(line)).join('\n');

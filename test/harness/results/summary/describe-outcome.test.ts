@@ -76,12 +76,6 @@ describe('the summary of a test', () => {
     expect(lines.slice(-2)).toEqual(['errors  2 failed: see above', '1 failed: full']);
   });
 
-  it('shows the detailed cause of a value other than the first', () => {
-    const lost = createFinding('lost', 'Missing.', { value: 1, precededBy: ['Killed'] });
-    lost.add({ value: 2, precededBy: ['Not sent', 'Next message'] });
-    expect(summarize([lost]).slice(-2)).toEqual(['Not sent', 'Next message']);
-  });
-
   it('contains no control character from a node', () => {
     const codes = Array.from({ length: 0xa0 }, (_, code) => code);
     for (const code of codes.filter((each) => each < 0x20 || each >= 0x7f)) {

@@ -1,0 +1,95 @@
+import type { Evidence } from '../../checkers/finding.ts';
+import type { HistoryEvent } from '../../history/history.ts';
+import type { Transcript } from '../../results/read-journal.ts';
+import type { SavedRunRecord } from '../../results/saved-run.ts';
+import { createClientNodeLookup, resolveTestWorkload } from '../../runner/test-options.ts';
+import { chooseRule } from './choose-rule.ts';
+import { ExchangeCollector } from './exchanges.ts';
+import type { ClientOperation, ExcerptRule } from './rule.ts';
+
+interface ExcerptRecording {
+  /** The run's transcript. Read its events and then its messages, once each. */
+  transcript: Transcript;
+  /** The evidence that the excerpt is about. */
+  evidence: Evidence;
+  getLines(): string[];
+}
+
+/**
+ * Records the messages around the first failing finding that has a rule. It observes the reading
+ * that the report does anyway, because parsing a journal again would cost far more than the excerpt.
+ */
+export function recordExcerpt(
+  run: SavedRunRecord,
+  isStrict: boolean,
+): ExcerptRecording | undefined {
+  let hasFailed = false;
+  /** Evidence and messages are user data, and an error must not cost the rest of the summary. */
+  const attempt = <T>(action: () => T): T | undefined => {
+    try {
+      return hasFailed ? undefined : action();
+    } catch {
+      hasFailed = true;
+      return undefined;
+    }
+  };
+  function* observe<T>(items: Iterable<T>, add: (item: T) => void): Generator<T> {
+    for (const item of items) {
+      attempt(() => add(item));
+      yield item;
+    }
+  }
+  for (const finding of run.results.findings) {
+    const isFailing = finding[isStrict ? 'strict' : 'maelstrom'] === false;
+    const rule = isFailing && attempt(() => chooseRule(finding, run));
+    if (!rule) continue;
+    let collector: ExchangeCollector | undefined;
+    return {
+      transcript: {
+        events: () => observe(run.events(), createOperationFeed(rule, run)),
+        messages: () =>
+          observe(run.messages(), (line) =>
+            (collector ??= new ExchangeCollector(rule.select())).add(line),
+          ),
+      },
+      evidence: finding.evidence[0] ?? {},
+      getLines: () => attempt(() => collector?.format(run.loadBeganAt)) ?? [],
+    };
+  }
+  return undefined;
+}
+
+/** Returns a function that passes each history event to a rule, together with its operation. */
+function createOperationFeed(rule: ExcerptRule, { options, loadBeganAt }: SavedRunRecord) {
+  const { replies } = resolveTestWorkload(options);
+  const { nameOf } = createClientNodeLookup(options);
+  const pending = new Map<number, ClientOperation>();
+  let simultaneous: ClientOperation[] = [];
+  return (event: HistoryEvent): void => {
+    const { type, process, f } = event;
+    if (process === 'nemesis') return;
+    const time = loadBeganAt + event.time;
+    if (type !== 'invoke') {
+      const operation = pending.get(process)!;
+      pending.delete(process);
+      operation.endedAt = time;
+      return rule.observe(operation, event);
+    }
+    if (simultaneous[0]?.invokedAt !== time) simultaneous = [];
+    const node = nameOf(process);
+    const requestType = Object.hasOwn(replies, f) ? f : undefined;
+    const similar = simultaneous.findLast(
+      (other) => other.node === node && other.requestType === requestType,
+    );
+    const operation = {
+      node,
+      requestType,
+      rank: (similar?.rank ?? -1) + 1,
+      invokedAt: time,
+      endedAt: Infinity,
+    };
+    simultaneous.push(operation);
+    pending.set(process, operation);
+    rule.observe(operation, event);
+  };
+}

@@ -1,0 +1,48 @@
+import type { EndpointId } from '../../../node/wire/message.ts';
+import { isClient } from '../../cluster/network/network.ts';
+import type { Nanoseconds } from '../../cluster/time/clock.ts';
+import type { HistoryEvent } from '../../history/history.ts';
+import { select, type Selection } from './exchanges.ts';
+
+/** An operation of the history, with the data that identifies its request in the journal. */
+export interface ClientOperation {
+  node: EndpointId;
+  /** The type of its first request, if the operation is named after that type. */
+  requestType: string | undefined;
+  /** The number of similar operations that precede it at the same instant of a simulation. */
+  rank: number;
+  /** These times are on the journal's clock. */
+  invokedAt: Nanoseconds;
+  endedAt: Nanoseconds;
+}
+
+/** Chooses operations while the history is read, and then selects their messages. */
+export interface ExcerptRule {
+  /** Called for the invocation and for the completion of each operation. */
+  observe(operation: ClientOperation, event: HistoryEvent): void;
+  /** Returns the selections in order of importance. */
+  select(): Selection[];
+}
+
+/**
+ * Selects an operation's first request, and its traffic: the client's further requests, and the
+ * node's messages until it starts on another request after the operation.
+ */
+export function selectOperation(
+  { node, requestType, rank, invokedAt, endedAt }: ClientOperation,
+  trafficLimit: number,
+): [request: Selection, traffic: Selection] {
+  let skipped = 0;
+  const request = select('first', 1, ({ time, src, dest, body }) => {
+    if (time < invokedAt || time > endedAt || dest !== node || !isClient(src)) return false;
+    return (requestType ?? body.type) === body.type && skipped++ === rank;
+  });
+  let isOver = false;
+  const traffic = select('first', trafficLimit, (message) => {
+    const first = request.exchanges[0]?.message;
+    if (!first || first === message || isOver) return false;
+    isOver = message.time > endedAt && message.dest === node && isClient(message.src);
+    return !isOver && (message.src === node || message.src === first.src);
+  });
+  return [request, traffic];
+}
