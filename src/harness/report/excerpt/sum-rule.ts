@@ -8,7 +8,7 @@ import { type ClientOperation, type ExcerptRule, selectOperation } from './rule.
 /** The bounds that acknowledged adds put on a read: a base plus their increments or decrements. */
 type Totals = { up: number; down: number };
 
-type Candidate = { read: ClientOperation; previous: ClientOperation | undefined };
+type Candidate = { index: number; read: ClientOperation; previous: ClientOperation | undefined };
 
 class NodeSums {
   /** The adds that this node acknowledged. */
@@ -51,7 +51,7 @@ export function createSumRule(finalEvent: number | undefined): ExcerptRule {
       const [isCurrent, hasOwnAdds, followsLastRead] = totals.map(
         ({ up, down }) => up + invoked.down <= number && number <= down + invoked.up,
       );
-      const candidate = { read: operation, previous: node.lastRead };
+      const candidate = { index, read: operation, previous: node.lastRead };
       node.firstOutdated ??= candidate;
       if (!hasOwnAdds || !followsLastRead) node.firstUnexplained ??= candidate;
       if (isCurrent && index !== finalEvent) node.firstOutdated = node.firstUnexplained = undefined;
@@ -62,7 +62,7 @@ export function createSumRule(finalEvent: number | undefined): ExcerptRule {
       const [chosen] = (['firstUnexplained', 'firstOutdated'] as const).flatMap((kind) =>
         [...nodes.values()]
           .flatMap((node) => node[kind] ?? [])
-          .toSorted((a, b) => a.read.invokedAt - b.read.invokedAt),
+          .toSorted((a, b) => a.index - b.index),
       );
       return chosen ? selectInputs(chosen) : [];
     },
