@@ -93,7 +93,7 @@ export function createShortfallFinder(
     const periods = partitions.map(
       ({ from, to }) => `from ${formatReportTime(from)} to ${formatReportTime(to)}`,
     );
-    const explanation = `A partition blocked messages from ${senders} to ${reader} ${formatWordList(periods)}. The adds accepted by ${senders} during that time total ${sumDeltas(missed)} and were not resent to ${reader}`;
+    const explanation = `A partition blocked messages from ${senders} to ${reader} ${formatWordList(periods)}. The adds accepted by ${senders} during that time total ${sumDeltas(missed)}`;
     return [
       { ...toExplanation(explanation, sumDeltas(missed), missingAmount), operations: missed },
     ];

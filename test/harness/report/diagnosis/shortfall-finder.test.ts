@@ -60,7 +60,7 @@ it('the shortfall finder reports the kill of a node that had not replicated its 
 
 it('the shortfall finder reports the partition during which the missing adds were accepted', () => {
   const why = [
-    'A partition blocked messages from n0 to n2 from 0.50 s to 3.00 s. The adds accepted by n0 during that time total 3 and were not resent to n2',
+    'A partition blocked messages from n0 to n2 from 0.50 s to 3.00 s. The adds accepted by n0 during that time total 3',
   ];
   expect(explain([partition], [replication])).toMatchObject({ why });
   // A partition is a cause only if it dropped a message.
