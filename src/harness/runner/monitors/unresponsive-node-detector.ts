@@ -180,7 +180,9 @@ export class UnresponsiveNodeDetector implements Journal {
     if (misdirectedRequest) return this.#reportMisdirected(node, misdirectedRequest);
     const { times, last } = replies.get(timedOutType) ?? { times: 0, last: -1 };
     const stall = stalls.get(timedOutType) ?? { ...this.#createStall(node, since), times: 0 };
-    const call = timedOut.map(({ lastServiceCall }) => lastServiceCall).find(isRejectedCas);
+    const call = timedOut
+      .map(({ lastServiceCall }) => lastServiceCall)
+      .find((rpc) => isAbandonedCas(rpc, now));
     const rejectedCas = call
       ? { call, count: (stall.rejectedCas?.count ?? 0) + 1 }
       : stall.rejectedCas;
@@ -384,8 +386,10 @@ export class UnresponsiveNodeDetector implements Journal {
   }
 }
 
-function isRejectedCas(call: TrackedRpc | undefined): boolean {
-  return call?.parcel.body.type === 'cas' && call.reply?.type === 'error';
+/** Returns whether a call is a `cas` that was rejected long enough ago for the node to have retried. */
+function isAbandonedCas(call: TrackedRpc | undefined, now: Nanoseconds): boolean {
+  if (call?.parcel.body.type !== 'cas' || call.reply?.type !== 'error') return false;
+  return now - call.replyArrivedAt! > NANOSECONDS_PER_SECOND / 2;
 }
 
 /** Explains missing replies if at least half of them followed a rejected `cas` that the node didn't retry. */
