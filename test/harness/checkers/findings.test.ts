@@ -454,3 +454,18 @@ describe('TestChecker', () => {
     }).toThrow(reason);
   });
 });
+
+it('the Kafka checker does not call a message skipped that the client received', () => {
+  const steps = [
+    send(3, 0),
+    send(4, 3),
+    poll([1, 3], [2, 3]),
+    poll([3, 4]),
+    send(5, 5),
+    poll([4, 4]),
+    poll([6, 4]),
+  ];
+  const { findings } = checkWorkloadHistory('kafka', buildSequentialHistory(steps));
+  const skip = findings.find(({ type }) => type === 'poll-skip')!;
+  expect(skip.sentence ?? skip.problem).toMatch(/^A poll skipped messages/);
+});

@@ -135,8 +135,9 @@ function describeAnomaly(
       return `A client polled message ${firstMessage} of log ${key} and then went back to message ${secondMessage}. Check that a poll starts at the requested offset`;
     case 'int-poll-skip':
     case 'poll-skip': {
-      const wrong = rows.filter(({ isWrong }) => isWrong);
-      const skipped = wrong.map(({ message }) => message);
+      // A message that appears at several offsets has a row for each of them.
+      const wrong = rows.filter(({ isWrong, message }) => isWrong && !messages.includes(message));
+      const skipped = [...new Set(wrong.map(({ message }) => message))];
       if (skipped.length === 0) return undefined;
       const [{ sent, polled, offset } = {}] = wrong;
       if (skipped.length === 1 && polled === 0 && sent?.outcome === 'ok') {
