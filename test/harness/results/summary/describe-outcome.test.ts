@@ -45,7 +45,9 @@ describe('the summary of a test', () => {
 
   it('puts an interruption before an invalid message', () => {
     const stopped = createUnknownFinding('stopped', 'Interrupted');
-    expect(summarize([stopped, { ...invalid, maelstrom: 'unknown' }])[0]).toBe('Interrupted');
+    expect(summarize([stopped, { ...invalid, maelstrom: 'unknown' }])[0]).toBe(
+      'stopped: Interrupted',
+    );
   });
 
   it('gives four other findings one line each, and counts the rest', () => {
@@ -57,7 +59,7 @@ describe('the summary of a test', () => {
   });
 
   it.each<[string, Evidence, string | undefined, string[]]>([
-    ['Stopped: Error: x.', {}, undefined, ['t  see above']],
+    ['Stopped: Error: x.', {}, undefined, ['t: Stopped: Error: x', '']],
     ['Stopped: x.\nUse emit.', { why: ['at a.ts'] }, undefined, ['t  at a.ts']],
     ['Exited.', { why: ['E', 'Error: x'] }, 'Exited: Error: x', ['t  E']],
     ['Too few.', { failed: 3 }, undefined, ['t  failed 3']],
@@ -74,6 +76,20 @@ describe('the summary of a test', () => {
       '2 failed: busy\n1 failed: full',
     );
     expect(lines.slice(-2)).toEqual(['errors  2 failed: see above', '1 failed: full']);
+  });
+
+  it('states a wrong sum once', () => {
+    const evidence = { value: 3, expected: 7, picture: { kind: 'sums' as const, steps: [] } };
+    const wrong = createFinding('wrong sum', 'Wrong.', evidence, 'Read 3 instead of 7');
+    expect(summarize([wrong])).toEqual(['wrong sum: Read 3 instead of 7', '']);
+  });
+
+  it('lists a future read before the cycles, and as harmless only without them', () => {
+    const picture = { kind: 'cycle' as const, transactions: [], edges: [] };
+    const cycle = createFinding('G1c', 'Cycle.', { picture });
+    const future = { ...createFinding('future-read', 'Too early.'), maelstrom: true };
+    expect(summarize([cycle, future])).toEqual(['G1c: Cycle', 'future-read  Too early.']);
+    expect(summarize([future]).at(-1)).toMatch(/does not fail the test/);
   });
 
   it('contains no control character from a node', () => {
