@@ -68,7 +68,7 @@ describe('maelstate check on the history of an interrupted test', () => {
 
   it('reports no verdict for an empty history', async () => {
     const { status, stdout } = await checkLines([]);
-    expect(stdout).toMatch(/No verdict: the history ends before the final operations/);
+    expect(stdout).toMatch(/No verdict: the history file is empty/);
     expect(status).toBe(2);
   });
 });

@@ -96,7 +96,7 @@ describe('maelstate test --simulate', () => {
     ]);
     const limited = await run(`${multiTestCommand} --max-messages 9`);
     expect(limited.stdout).toMatch(
-      /Test 1 of 3[^]*\nMessage limit exceeded: more than 9 messages were sent in/,
+      /Test 1 of 3[^]*\nstopped: Message limit exceeded: more than 9 messages were sent in/,
     );
     expect(limited.stdout).not.toMatch(/Test 2/);
     expect(limited.status).toBe(2);

@@ -103,7 +103,7 @@ describe('maelstate test when interrupted', () => {
       await waitForMarkedNodes(marker, 0);
       if (signal) return;
       expect(run.stdout).toMatch(
-        /^UNKNOWN .*\nThe test was interrupted[^]*\nNo verdict: The test was interrupted/,
+        /^UNKNOWN .*\nstopped: The test was interrupted[^]*\nNo verdict: The test was interrupted/,
       );
       expect(JSON.parse(readRunFile(name, 'results.json'))).toMatchObject({ 'valid?': 'unknown' });
       for (const line of readRunFile(name, 'history.ndjson').trimEnd().split('\n'))
@@ -117,7 +117,7 @@ describe('maelstate test when interrupted', () => {
     child.kill('SIGINT');
     const { status, stdout } = await end;
     expect(stdout).toMatch(
-      /\nThe test was interrupted before it finished[^]*simulated {2}[\d.]+ s/,
+      /\nstopped: The test was interrupted before it finished[^]*simulated {2}[\d.]+ s/,
     );
     expect(status).toBe(2);
   });

@@ -49,7 +49,7 @@ type Case = [flaws: Flaws, faults?: Fault[]];
  */
 const replicationCases: [says: string, wrong: Case, right: Case][] = [
   [
-    'n1 received value 0 from n0 in a "gossip" message at 0.10 s, but its last read did not include the value. Does n1 handle',
+    'n1 received value 0 from n0 in a "gossip" message at 0.10 s, but its last read did not include the value',
     [{ ignoresOthers: true }],
     [{}],
   ],
