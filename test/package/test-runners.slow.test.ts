@@ -121,3 +121,37 @@ it('explore generates a test that fails for a bug in a module variable, and pass
   write('ids.ts', createIdNode('[event.dest, next++]'));
   expect(run('npx vitest run ids.test.ts')).toMatchObject({ status: 0 });
 });
+
+it.each([
+  ['jest', 'jest', 'before'],
+  ['jest', 'jest', 'after'],
+  ['vitest', 'vi', 'before'],
+  ['vitest', 'vi', 'after'],
+] as const)(
+  'serve() and a later startNode() work in %s with %s.useFakeTimers() %s the call',
+  (runner, api, when) => {
+    const { module, command } = testRunners[runner];
+    const fake = `${api}.useFakeTimers({ advanceTimers: true, shouldAdvanceTime: true });`;
+    write(
+      'timers.test.ts',
+      `import { expect, it, ${api} } from '${module}';
+     import { serve } from 'maelstate/service';
+     import { startNode } from 'maelstate/testing';
+     import { createMachine } from 'xstate';
+     import ids from './variable.ts';
+     it('serves', async () => {
+       const machine = createMachine({ id: 'order', initial: 'cart', states: { cart: { on: { pay: 'paid' } }, paid: {} } });
+       ${when === 'before' ? fake : ''}
+       const orders = await serve(machine, { log() {} });
+       ${when === 'after' ? fake : ''}
+       expect((await orders.send('a', { type: 'pay' })).value).toBe('paid');
+       await orders.close();
+       expect((await startNode(ids).ask({ type: 'generate' })).id).toBe(0);
+     }, 30_000);`,
+    );
+    expect(run(`${command} timers.test.ts`)).toEqual({
+      status: 0,
+      output: expect.stringContaining('1 passed'),
+    });
+  },
+);
