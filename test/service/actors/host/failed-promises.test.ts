@@ -1,11 +1,13 @@
 import { Socket } from 'node:net';
 import { expect, test } from '@jest/globals';
+import { serve } from 'maelstate/service';
 import { assign, createMachine, fromPromise } from 'xstate';
 import {
   ActorHostFixture,
   createDeferred,
   flushPromises,
 } from '../../../support/actors/actor-host-fixture.ts';
+import { eventually } from '../../../support/wait-until.ts';
 
 /** An error that refers to a socket, like the errors of HTTP client libraries. */
 class HttpError extends Error {
@@ -95,4 +97,23 @@ test('the error of a machine that needs an input explains how to provide the inp
   await expect(fixture.send('42', { type: 'go' })).rejects.toThrow(
     'the machine reads its input, but none was provided; pass an input with PUT',
   );
+});
+
+test('an error without a message is shown by its system code, also in the history', async () => {
+  const error = Object.assign(new AggregateError([]), { code: 'ECONNREFUSED' });
+  const machine = createMachine({
+    id: 'job',
+    invoke: { src: fromPromise(() => Promise.reject(error)) },
+  });
+  const jobs = await serve(machine, { log() {} });
+  try {
+    await jobs.start('42');
+    await eventually(async () =>
+      expect(await jobs.get('42')).toMatchObject({ error: 'ECONNREFUSED' }),
+    );
+    const { entries } = await jobs.history('42');
+    expect(entries.at(-1)).toMatchObject({ events: [{ error: 'ECONNREFUSED' }] });
+  } finally {
+    await jobs.close();
+  }
 });
