@@ -71,6 +71,12 @@ function parseDeclarationFile(file: string): DeclarationFile {
     module: path.startsWith('.') ? resolve(dirname(file), path.replace(/\.ts$/, '.d.ts')) : path,
     name: getName(name),
   });
+  const getComment = (start: number) => {
+    const comment = comments.findLast(({ end }) => end <= start);
+    const isAttached =
+      comment?.value.startsWith('*') && source.slice(comment.end, start).trim() === '';
+    return isAttached && comment ? comment.value.replaceAll(/^ *\* ?/gm, '').trim() : '';
+  };
 
   for (const statement of program.body) {
     if (statement.type === 'ImportDeclaration') {
@@ -91,19 +97,23 @@ function parseDeclarationFile(file: string): DeclarationFile {
     const node = isExport ? statement.declaration : statement;
     const id = node?.type === 'VariableDeclaration' ? node.declarations[0]?.id : getId(node);
     if (!node || id?.type !== 'Identifier') continue;
-    const comment = comments.findLast(({ end }) => end <= statement.start);
-    const isAttached =
-      comment?.value.startsWith('*') && source.slice(comment.end, statement.start).trim() === '';
-    result.declarations.push({
-      file,
-      name: id.name,
-      isType: node.type === 'TSInterfaceDeclaration' || node.type === 'TSTypeAliasDeclaration',
-      code: source.slice(node.start, node.end),
-      comment: isAttached && comment ? comment.value.replaceAll(/^ *\* ?/gm, '').trim() : '',
-    });
+    const isType = node.type === 'TSInterfaceDeclaration' || node.type === 'TSTypeAliasDeclaration';
+    const add = (code: string, start: number) =>
+      result.declarations.push({ file, name: id.name, isType, code, comment: getComment(start) });
+    const overloads = getMethodOverloads(id);
+    if (!overloads) add(source.slice(node.start, node.end), statement.start);
+    for (const { start, end } of overloads ?? [])
+      add(`function ${source.slice(start, end)}`, start);
     if (isExport) result.exports.set(id.name, id.name);
   }
   return result;
+}
+
+/** Returns the signatures of a function that is declared as `const f: { f(…); f(…) }['f']`. */
+function getMethodOverloads(id: { typeAnnotation?: ESTree.TSTypeAnnotation | null }) {
+  const type = id.typeAnnotation?.typeAnnotation;
+  const owner = type?.type === 'TSIndexedAccessType' ? type.objectType : undefined;
+  return owner?.type === 'TSTypeLiteral' ? owner.members : undefined;
 }
 
 const getId = (node: ESTree.Node | null) => (node && 'id' in node ? node.id : undefined);
