@@ -1,3 +1,5 @@
+import { MAX_TIMER_DELAY_MS } from '../../../node/wire/timer-limit.ts';
+
 /** An integer number of nanoseconds since a clock started. */
 export type Nanoseconds = number;
 
@@ -18,9 +20,6 @@ export interface HarnessClock {
   setTimeout(callback: () => void, delayMs: number): TimerHandle;
   clearTimeout(timer: TimerHandle): void;
 }
-
-/** The maximum delay of a Node.js timer, about 24.8 days. A longer delay would fire immediately. */
-const MAX_TIMER_DELAY_MS = 2 ** 31 - 1;
 
 /** Creates a clock that follows real time, starting at 0. */
 export function createRealClock(): HarnessClock {
