@@ -11,6 +11,8 @@ export class TcpProxy {
   targetPort: number;
   /** How long the data of a client takes to reach the server. */
   delayMs = 0;
+  /** Whether new connections are closed immediately. */
+  isRefusing = false;
   readonly #server = createServer({ noDelay: true }, (client) => this.#accept(client));
   readonly #sockets = new Set<Socket>();
   readonly #dropping = new WeakSet<Socket>();
@@ -71,6 +73,7 @@ export class TcpProxy {
   }
 
   #accept(client: Socket): void {
+    if (this.isRefusing) return void client.destroy();
     const server = connect({ port: this.targetPort, host: '127.0.0.1', noDelay: true });
     client.on('data', async (chunk: Buffer) => {
       if (this.delayMs > 0) {
