@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
@@ -96,3 +96,35 @@ it('maelstate test --watch ignores an imported JSON file that the node writes', 
   child.kill('SIGINT');
   expect((await end).stdout).toMatch(/^VALID .*\n$/);
 });
+
+it.each(['out', 'lib', 'lib/setup.ts'])(
+  'maelstate test --watch reruns the test when %s is deleted and restored',
+  async (deleted) => {
+    const project = `deleted-${deleted.replace('/', '-')}`;
+    const files = {
+      'lib/setup.ts': 'globalThis.isReady = true;',
+      'out/mine.ts': `import '../lib/setup.ts';\n${echo}`,
+    };
+    const write = (prefix: string) => {
+      for (const [name, source] of Object.entries(files).filter(([path]) =>
+        path.startsWith(prefix),
+      )) {
+        mkdirSync(join(lab.folder, project, name, '..'), { recursive: true });
+        writeFileSync(join(lab.folder, project, name), source);
+      }
+    };
+    write('');
+    const { child, end } = lab.start(command.with(4, 'out/mine.ts'), project);
+    let text = '';
+    child.stdout?.on('data', (chunk) => (text += chunk));
+    const waitForOutput = (pattern: RegExp) =>
+      eventually(async () => expect(text).toMatch(pattern));
+    await waitForOutput(/^VALID /);
+    rmSync(join(lab.folder, project, deleted), { recursive: true });
+    await waitForOutput(/\.ts/);
+    write(deleted);
+    await waitForOutput(/\nVALID /);
+    child.kill('SIGINT');
+    expect(await end).toMatchObject({ status: 0 });
+  },
+);
