@@ -22,6 +22,7 @@ export default {
     '^(typebox|typebox/schema)$': '<rootDir>/node_modules/.cache/tests/$1.mjs',
   },
   runner: '<rootDir>/test/support/jest/group-runner.mjs',
+  setupFilesAfterEnv: ['<rootDir>/test/support/fast-check.ts'],
   testEnvironment: '<rootDir>/test/support/jest/environment.mjs',
   testMatch: ['<rootDir>/machines/**/*.test.ts', '<rootDir>/test/**/*.test.ts'],
   testPathIgnorePatterns: ['/node_modules/', '\\.slow\\.test\\.ts$'],

@@ -1,8 +1,6 @@
 import fc from 'fast-check';
-import { isThorough } from './runs.ts';
 
-// `npm test` uses a fixed seed, so that failures are reproducible. `npm run test:slow` uses random
-// seeds.
-if (!isThorough) fc.configureGlobal({ seed: 1 });
+// Jest loads this file before every test file, so the seed also applies to direct imports.
+fc.configureGlobal({ seed: Number(process.env.SEED ?? 1) });
 
 export { default } from 'fast-check';
