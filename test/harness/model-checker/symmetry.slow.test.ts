@@ -6,7 +6,12 @@ import { Random } from '../../../src/harness/cluster/time/random.ts';
 import { runs } from '../../support/runs.ts';
 import { searchTwoPhaseCommit } from './models/search-all.ts';
 import { symmetricView } from './models/two-phase-commit.ts';
-import { compareSearches, compareRandomProtocol, symmetry } from './compare-searches.ts';
+import {
+  compareSearches,
+  compareRandomProtocol,
+  expectFewCuts,
+  symmetry,
+} from './compare-searches.ts';
 
 /**
  * Counts the states of two-phase commit, treating permutations of the resource managers as equal.
@@ -56,10 +61,15 @@ it.each([3, 5])(
 );
 
 it('verify with symmetry agrees with the reference search on random protocols', async () => {
-  for (let run = 0; run < runs(8, 1000); run++) {
+  const runCount = runs(8, 1000);
+  let comparedCount = 0;
+  for (let run = 0; run < runCount; run++) {
     const { isCut, real, naive } = await compareRandomProtocol(Random.fromSeed(run), true);
-    expect({ run, ...(isCut ? naive : real) }).toEqual({ run, ...naive });
+    if (isCut) continue;
+    comparedCount++;
+    expect({ run, ...real }).toEqual({ run, ...naive });
   }
+  expectFewCuts(runCount - comparedCount, runCount);
 }, 1_200_000);
 
 it.each([0, 1])(
