@@ -171,9 +171,13 @@ describe('course examples and solutions', () => {
       // The chapter's fix for crashes is incomplete, so it passes only some seeds.
       const seedCount = name === 'delta-gossip-2' ? 1 : runs(1, 200);
       for (let seed = 1; seed <= seedCount; seed++) {
-        const { valid, summary } = await simulate({ ...test, node, seed });
+        const { valid, summary, results } = await simulate({ ...test, node, seed });
+        const failing = results.findings.filter(
+          (finding) => finding[test.strict ? 'strict' : 'maelstrom'] !== true,
+        );
         // Some seeds are inconclusive because no fault has an effect or no `cas` succeeds.
-        const isInconclusive = seed > 1 && /^ *(untested|no success) /m.test(summary);
+        const isInconclusive =
+          seed > 1 && failing.every(({ type }) => type === 'untested' || type === 'no success');
         expect([seed, valid === true || isInconclusive, summary]).toEqual([seed, true, summary]);
       }
     },

@@ -115,7 +115,13 @@ export async function findGuaranteeViolation(
   const { description, test, also = [] }: Guarantee = guarantees[name];
   const faultFree = getSeeds(nodeCount).map((seed) => ({ nemesis: [], seed }));
   const faulty = (test.nemesis ?? []).map((kind) => ({ nemesis: [kind] }));
-  for (const environment of [...faultFree, ...faulty, ...also]) {
+  // The last run, which has kills, doesn't check the verdict of a node that may lose data in a kill.
+  const hasOnlyNetworkGuarantee =
+    test.nemesis?.includes('partition') && !test.nemesis.includes('kill');
+  const longPartitions = hasOnlyNetworkGuarantee
+    ? [{ ...longOutages, nemesis: ['partition' as const] }]
+    : [];
+  for (const environment of [...faultFree, ...faulty, ...longPartitions, ...also]) {
     const outcome = await simulate({ ...test, ...environment, node, nodeCount });
     const { valid, summary } = outcome;
     const faults = environment.nemesis?.join() || 'no faults';
