@@ -75,8 +75,9 @@ function findViolations(
   invariants = new RaftInvariants(),
 ): [property: string, what: unknown][] {
   const scenario = new RaftScenario(program);
+  const stops: string[] = [];
   for (const text of ['launch 3 disks', ...steps, ...recovery]) {
-    scenario.step(text);
+    stops.push(...scenario.step(text).filter((line) => line.includes(' stops: ')));
     for (const id of nodes) invariants.observe(id, scenario.stateOf(id));
   }
   const states = nodes.map((id) => scenario.stateOf(id) as RaftState);
@@ -85,6 +86,7 @@ function findViolations(
   const hasConverged = leaders.length === 1 && new Set(logs.flat()).size === 1;
   return [
     ...invariants.broken,
+    ...stops.map((line): [string, unknown] => ['stop', line]),
     ...(hasConverged ? [] : [['agreement', logs] as [string, unknown]]),
   ];
 }
@@ -106,19 +108,21 @@ describe('nodes with disks that restart at any time, including during bootstrap'
     expect(walks.some((steps) => findViolations(program, steps).length > 0)).toBe(true);
   });
 
-  /** Returns the violations other than the injected loss of durability. */
-  const findViolationsAfterLoss = (program: NodeProgram, steps: string[]) => {
-    const invariants = new RaftInvariants();
-    const violations = findViolations(program, steps, invariants);
-    fc.pre(!invariants.hasHiddenLoss);
-    return violations.filter(([property]) => property !== 'durability');
-  };
-
   it('converge after a disk loses acknowledged entries', () => {
     const program = createLinKvProgram('--kept-entries', '2');
-    fc.assert(
-      fc.property(loss, (steps) => expect(findViolationsAfterLoss(program, steps)).toEqual([])),
-      { numRuns, examples: lossesByLeader.map((steps) => [steps]) },
-    );
+    const run = (steps: string[], invariants?: RaftInvariants) =>
+      findViolations(program, steps, invariants).filter(([property]) => property !== 'durability');
+    for (const steps of lossesByLeader) expect(run(steps)).toEqual([]);
+    let skipCount = 0;
+    const property = fc.property(loss, (steps) => {
+      const invariants = new RaftInvariants();
+      const violations = run(steps, invariants);
+      if (invariants.hasHiddenLoss) skipCount++;
+      fc.pre(!invariants.hasHiddenLoss);
+      expect(violations).toEqual([]);
+    });
+    fc.assert(property, { numRuns });
+    // The nodes' own records decide which losses are hidden, so a bug could skip every run.
+    expect(skipCount).toBeLessThanOrEqual(1 + numRuns / 20);
   }, 300_000);
 });

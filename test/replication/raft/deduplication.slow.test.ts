@@ -16,6 +16,7 @@ import type { NodeProgram } from '../../../src/node/api/define-node.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
 import fc from '../../support/fast-check.ts';
 import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
+import { runs } from '../../support/runs.ts';
 
 /** Appends every written value, so a write that is applied twice appears twice. */
 const notes = defineService({
@@ -42,33 +43,43 @@ const walk = fc.array(step, { maxLength: 80, size: 'max' });
 const recovery = [...advanceAll(2100), ...advanceAll(2100), ...advanceAll(300), ...advanceAll(300)];
 
 /**
- * Runs the steps and returns the values that were applied twice, or acknowledged but not applied.
+ * Runs the steps and returns the values that were applied twice, or acknowledged but not applied,
+ * and the nodes that stopped.
  */
-function findViolations(program: NodeProgram, steps: string[]): unknown[] {
+function findViolations(
+  program: NodeProgram,
+  steps: string[],
+  acknowledged = new Set<number>(),
+): unknown[] {
   const scenario = new RaftScenario(program);
   let requestCount = 0;
-  const acknowledged = new Set<number>();
+  const stops: string[] = [];
   for (const text of ['start 3 disks', 'pass n0 50', 'settle', ...steps, ...recovery]) {
     if (text.startsWith('once')) requestCount++;
     const lines = scenario.step(text.startsWith('once') ? `${text} 1 ${requestCount}` : text);
     for (const line of lines) {
       const value = /c1 write_ok value (\d+)/.exec(line)?.[1];
+      if (line.includes(' stops: ')) stops.push(line);
       if (value) acknowledged.add(Number(value));
     }
   }
   const state = scenario.stateOf('n0')?.applied.state as number[];
   const duplicates = state.filter((value, index) => state.indexOf(value) !== index);
-  return [...duplicates, ...[...acknowledged].filter((value) => !state.includes(value))];
+  return [...stops, ...duplicates, ...[...acknowledged].filter((value) => !state.includes(value))];
 }
 
 describe('a retried request', () => {
   it('is applied exactly once, regardless of which nodes receive it or restart', () => {
-    const runs = process.env.THOROUGH ? { numRuns: 2000 } : { numRuns: 12, seed: 1 };
+    const numRuns = runs(12, 2000);
     const program = parseNodeArguments(notes, ['--kept-entries', '2']);
-    fc.assert(
-      fc.property(walk, (steps) => expect(findViolations(program, steps)).toEqual([])),
-      runs,
-    );
+    let acknowledgedCount = 0;
+    const property = fc.property(walk, (steps) => {
+      const acknowledged = new Set<number>();
+      expect(findViolations(program, steps, acknowledged)).toEqual([]);
+      acknowledgedCount += acknowledged.size;
+    });
+    fc.assert(property, { numRuns });
+    expect(acknowledgedCount).toBeGreaterThan(numRuns);
   }, 300_000);
 
   it('is applied twice when deduplication is disabled', () => {
