@@ -39,23 +39,32 @@ const ENTRIES: Build['entry'][] = ['url', 'cli', 'built'];
 /** The documented number of connections per process and machine. */
 const MAX_CONNECTIONS = 4;
 
+/** How often a fault is injected at most, if stalls of the test keep weakening its checks. */
+const MAX_ATTEMPTS = 4;
+
 /**
  * Records each time that the server has more sessions than the processes may open. A session
  * outlives its client briefly, so an excess counts only if it lasts for three seconds.
  */
-async function watchConnections(deployment: Deployment, usesPgBouncer: boolean, found: object[]) {
+async function watchConnections(
+  deployment: Deployment,
+  usesPgBouncer: boolean,
+  found: { excesses: object[]; mostSessions: number },
+) {
   const ended = new AbortController();
   deployment.cleanups.push(() => ended.abort());
   // PgBouncer keeps idle sessions that belong to no process.
   const query = `SELECT state, wait_event, right(query, 60) AS query FROM pg_stat_activity
     WHERE usename = 'app' AND backend_type = 'client backend' ${usesPgBouncer ? `AND state <> 'idle'` : ''}`;
   for (let streak = 0; !ended.signal.aborted; await delay(500)) {
-    const sessions = await deployment.primary.query(query).catch(() => []);
+    const sessions = await deployment.primary.query(query).catch(() => undefined);
+    if (!sessions) continue; // Some faults stop the server.
+    found.mostSessions = Math.max(found.mostSessions, sessions.length);
     const limit = deployment.processes
       .map(({ build }) => (build.entry === 'pool' ? POOL_SIZE : MAX_CONNECTIONS))
       .reduce((sum, count) => sum + count, 0);
     streak = sessions.length > limit ? streak + 1 : 0;
-    if (streak === 7) found.push({ limit, sessions });
+    if (streak === 7) found.excesses.push({ limit, sessions });
   }
 }
 
@@ -64,8 +73,10 @@ interface Variant {
   processes: number;
   usesPgBouncer: boolean;
   options: { cacheSize?: number; shards?: number };
-  /** The faults at the smallest size. The thorough size injects all faults in every variant. */
+  /** The faults at the smallest size. The thorough size injects all faults. */
   fewFaults: string[];
+  /** Whether crash counts add up across faults. Such a variant injects only `fewFaults`. */
+  keepsCrashCounts?: boolean;
 }
 
 /**
@@ -104,7 +115,17 @@ const variants: Variant[] = [
       'absent standby',
     ],
   },
-].filter(({ usesPgBouncer }) => isPgBouncerInstalled || !usesPgBouncer);
+  {
+    name: 'without restarts',
+    processes: 2,
+    usesPgBouncer: false,
+    options: {},
+    fewFaults: ['kill', 'pause'],
+    keepsCrashCounts: true,
+  },
+]
+  .filter(({ keepsCrashCounts }) => isThorough || !keepsCrashCounts)
+  .filter(({ usesPgBouncer }) => isPgBouncerInstalled || !usesPgBouncer);
 
 async function expectRecovery(scene: Scene, hasShards: boolean): Promise<void> {
   const { deployment, workload } = scene;
@@ -116,19 +137,21 @@ async function expectRecovery(scene: Scene, hasShards: boolean): Promise<void> {
   await findOwner(scene);
 }
 
-/** Injects a fault and checks the recovery. */
+/** Injects a fault and checks the recovery. Returns `false` if a stall weakened the checks. */
 async function inject(
   scene: Scene,
   fault: Fault & Pick<Build, 'entry'>,
   hasShards: boolean,
-): Promise<void> {
+  keepsCrashCounts = false,
+): Promise<boolean> {
   const { deployment, workload, calls } = scene;
-  const { entry, run, keepsLimits, isGraceful } = fault;
+  const { entry, run, keepsLimits, isGraceful, crashesOwner } = fault;
   // A stall on a loaded host is another fault: no process can reach the database.
   const stallsBefore = deployment.stallCount;
   const countStalls = () => deployment.stallCount - stallsBefore;
   // Crash counts would add up across faults and delay actors for minutes. A graceful restart resets them.
-  const hasSuspects = deployment.log.split('FAULT: ').at(-2)?.includes('Restart delayed');
+  const hasSuspects =
+    !keepsCrashCounts && deployment.log.includes('Restart delayed', workload.crashLogStart);
   if (hasSuspects || deployment.processes.some(({ build }) => build.entry !== entry)) {
     // Each entry point compiles the machine differently, so with shards, returning to one would be a rollback.
     const { version } = (deployment.processes[0] as ServiceProcess).build;
@@ -136,7 +159,9 @@ async function inject(
     await deployment.roll({ entry, version: hasShards ? version + 1 : version });
     workload.mayReject = false;
     await expectRecovery(scene, hasShards);
+    workload.crashLogStart = deployment.log.length;
   }
+  const logStart = deployment.log.length;
   const countStarts = () => deployment.getJobStarts(WITNESS).length;
   const [startsBefore, launchesBefore] = [countStarts(), deployment.launchCount];
   const startedAt = Date.now();
@@ -149,10 +174,15 @@ async function inject(
   // A shard can also move whenever a process joins or comes back.
   const moves = hasShards ? takeovers + deployment.launchCount - launchesBefore : 0;
   expect(countStarts() - startsBefore).toBeLessThanOrEqual(takeovers + moves);
+  if (countStalls() > 0) return false;
+  const log = deployment.log.slice(logStart);
+  const mayDelay = crashesOwner || log.includes('second fault: kill');
+  expect(mayDelay ? null : log.match(/.*Restart delayed.*/g)).toBeNull();
+  return true;
 }
 
 async function runFaults(deployment: Deployment, variant: Variant): Promise<void> {
-  const { processes, usesPgBouncer, options, fewFaults } = variant;
+  const { processes, usesPgBouncer, options, fewFaults, keepsCrashCounts } = variant;
   const seed = 3 * Number(SEED) + variants.indexOf(variant);
   const serviceOptions = { ...options, ...JSON.parse(SERVICE_OPTIONS) };
   const hasShards = serviceOptions.shards > 1;
@@ -170,20 +200,28 @@ async function runFaults(deployment: Deployment, variant: Variant): Promise<void
   await calls?.start(workload);
   workload.watch();
   await expectRecovery(scene, hasShards);
-  const excessConnections: object[] = [];
-  void watchConnections(deployment, usesPgBouncer, excessConnections);
-  const names = FAULTS?.split(',') ?? (isThorough ? Object.keys(faults) : fewFaults);
+  const connections = { excesses: [], mostSessions: 0 };
+  void watchConnections(deployment, usesPgBouncer, connections);
+  const names =
+    FAULTS?.split(',') ?? (isThorough && !keepsCrashCounts ? Object.keys(faults) : fewFaults);
   for (let round = 0; round < Number(ROUNDS); round++) {
     for (const remaining = [...names]; remaining.length > 0;) {
       const name = scene.pick(remaining);
       remaining.splice(remaining.indexOf(name), 1);
       const fault = faults[name];
       if (!fault) throw new Error(`Unknown fault "${name}". Valid: ${Object.keys(faults).join()}`);
-      deployment.note(`FAULT: ${name}`);
-      await inject(scene, { entry, ...fault }, hasShards);
-      expect(excessConnections).toEqual([]);
+      for (let attempt = 1; ; attempt++) {
+        deployment.note(`FAULT: ${name}`);
+        if (await inject(scene, { entry, ...fault }, hasShards, keepsCrashCounts)) break;
+        if (attempt === MAX_ATTEMPTS)
+          throw new Error(
+            `The test stalled in ${attempt} attempts of "${name}". Use a less busy host.`,
+          );
+      }
+      expect(connections.excesses).toEqual([]);
     }
   }
+  expect(connections.mostSessions).toBeGreaterThan(0);
   await workload.expectBalances();
   await workload.expectBoundedBookkeeping();
   expect(new Set(deployment.getJobStarts(WITNESS)).size).toBe(1);

@@ -31,6 +31,8 @@ export function createPicker(seed: number): Picker {
 export class Workload {
   /** Whether a process may run a machine version that rejects the clients' events. */
   mayReject = false;
+  /** The length of the deployment's log when a graceful restart last reset the crash counts. */
+  crashLogStart = 0;
   readonly #deployment: Deployment;
   readonly #pick: Picker;
   readonly #balances = new Map(ACCOUNTS.map((id) => [id, 0]));
@@ -132,7 +134,7 @@ export class Workload {
     }, 'the transfers arrive');
     const hasTicked = async () => (await this.#readTotals()).ticks > ticks;
     // After many crashes, an actor can wait for 64 seconds while another one restarts.
-    const isSuspect = this.#deployment.log.includes('clock: Restart delayed');
+    const isSuspect = this.#deployment.log.includes('clock: Restart delayed', this.crashLogStart);
     await waitUntil(hasTicked, 'a timer fires', isSuspect ? 120_000 : undefined);
   }
 
