@@ -76,11 +76,19 @@ function isDetectable({ old, next, edits }: Deployment): boolean {
     'renumber the bundle',
     'toggle the minifier',
   );
+  return !(has('add') && has('remove')) && !(has('reorder') && (isAlike || changesCode));
+}
+
+/**
+ * Matches the removals that can hit a known bug: a late `null` entry stops a remaining lookalike.
+ * `random-edits.slow.test.ts` has the smallest case as a failing test.
+ */
+function canStopWrongLookalike({ old, next, edits }: Deployment): boolean {
   const [before, after] = [listNumbered(old), listNumbered(next)];
   const hasTarget = after.some(({ target }) => target !== undefined);
-  const keepsIds = before.every(({ name }) => name !== undefined) && !has('change a name');
-  if (old.kind === 'invoke' && after.length < before.length && hasTarget && !keepsIds) return false;
-  return !(has('add') && has('remove')) && !(has('reorder') && (isAlike || changesCode));
+  const keepsIds =
+    before.every(({ name }) => name !== undefined) && !edits.includes('change a name');
+  return old.kind === 'invoke' && after.length < before.length && hasTarget && !keepsIds;
 }
 
 const anyElement = fc.record({
@@ -121,7 +129,7 @@ export const deployments: fc.Arbitrary<Deployment> = fc
     }
     return { old, next, edits: script.map(([name]) => name) };
   })
-  .filter(isDetectable);
+  .filter((deployment) => isDetectable(deployment) && !canStopWrongLookalike(deployment));
 
 /** Returns the source code of an element's function, and the name of the variable that it calls. */
 function getSource(element: Element, { elements, firstNumber, isMinified }: Version) {

@@ -1,6 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { runDeployment } from '../../../support/actors/run-deployment.ts';
-import { deployments, hasLookalikes } from '../../../support/actors/random-edits.ts';
+import {
+  deployments,
+  type Element,
+  hasLookalikes,
+  type Version,
+} from '../../../support/actors/random-edits.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
 
@@ -34,3 +39,22 @@ test('one compatible edit blocks no actor unless the state has lookalikes', asyn
   });
   await fc.assert(property, { numRuns: runs(40, 500) });
 }, 600_000);
+
+// A known bug. A fix needs entries in `renamed` that name their version.
+test.failing('a late null entry does not stop the lookalike of a removed invocation', async () => {
+  const removed: Element = { job: 0, style: 'numbered', delay: 2 };
+  const kept: Element = { ...removed, job: 1, target: 'paid' };
+  const old: Version = {
+    kind: 'invoke',
+    elements: [removed, kept],
+    firstNumber: 0,
+    isMinified: false,
+  };
+  const next = { ...old, elements: [{ ...kept, target: 'closed' }] };
+  const { actual, expected } = await runDeployment({
+    old,
+    next,
+    edits: ['remove', 'change a target'],
+  });
+  expect(actual).toEqual(expected);
+});
