@@ -28,13 +28,17 @@ const seeds = [5027, 5043, 5048, 5181];
 
 test('actors neither lose nor duplicate events under process, network, clock, and disk faults', async () => {
   const allSeeds = [...seeds, ...Array.from({ length: runs(0, 2000) }, (_, seed) => seed)];
+  const inconclusive: number[] = [];
   for (const seed of allSeeds) {
     const { results } = await runSimulation({
       options: completeOptions({ ...load, seed }),
       program,
     });
     expect([seed, hasStrictFailure(results) ? results.findings : []]).toEqual([seed, []]);
+    if (results['valid?'] !== true) inconclusive.push(seed);
   }
+  expect(inconclusive.filter((seed) => seeds.includes(seed))).toEqual([]);
+  expect(inconclusive.length).toBeLessThan(allSeeds.length / 4);
 }, 900_000);
 
 test('the actors workload sends sample events and detects a machine that depends on an outside variable', async () => {

@@ -12,7 +12,7 @@ import { describeOnPostgres } from '../../../support/postgres/describe-on-postgr
 import { call } from '../../../support/postgres/call.ts';
 import { PostgresServer } from '../../../support/postgres/postgres-server.ts';
 import { runs } from '../../../support/runs.ts';
-import { compareSeeds } from './compare.ts';
+import { findDisagreement } from './compare.ts';
 import type { Backend, CreateHost, Service } from './run-durable.ts';
 
 const MACHINES = Number(process.env['MACHINES'] ?? runs(5, 40));
@@ -99,7 +99,7 @@ test(
     const root = mkdtempSync(join(tmpdir(), 'maelstate-differential-'));
     try {
       const backend = createBackend((id) => ({ dataDir: join(root, id) }));
-      expect((await compareSeeds(backend, 100_001, MACHINES)).failure).toBeUndefined();
+      expect(await findDisagreement(backend, 100_001, MACHINES)).toBeUndefined();
     } finally {
       rmSync(root, { recursive: true, force: true });
     }
@@ -119,7 +119,7 @@ describeOnPostgres('on PostgreSQL', () => {
     'random machines behave as in plain XState with %s',
     async (_, firstSeed, options) => {
       const backend = createBackend(() => ({ postgres: server.getUrl(), ...options }));
-      expect((await compareSeeds(backend, firstSeed, MACHINES)).failure).toBeUndefined();
+      expect(await findDisagreement(backend, firstSeed, MACHINES)).toBeUndefined();
     },
     TIMEOUT_MS,
   );
@@ -128,7 +128,7 @@ describeOnPostgres('on PostgreSQL', () => {
     'random machines behave as in plain XState with four shards and three processes',
     async () => {
       const backend = createShardedBackend(server.getUrl());
-      expect((await compareSeeds(backend, 400_001, MACHINES)).failure).toBeUndefined();
+      expect(await findDisagreement(backend, 400_001, MACHINES)).toBeUndefined();
     },
     TIMEOUT_MS,
   );

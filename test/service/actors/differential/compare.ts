@@ -121,3 +121,13 @@ export async function compareSeeds(
   }
   return { ...totals, failure: undefined };
 }
+
+/**
+ * Like `compareSeeds`, but also fails if the machines end immediately, or if documented differences
+ * excuse many of them. Returns the failure, if any.
+ */
+export async function findDisagreement(backend: Backend, firstSeed: number, count: number) {
+  const { failure, steps, excused } = await compareSeeds(backend, firstSeed, count);
+  const isConclusive = steps > 4 * count && excused.length < 1 + count / 50;
+  return failure ?? (isConclusive ? undefined : { inconclusive: { count, steps, excused } });
+}

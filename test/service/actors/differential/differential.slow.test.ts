@@ -5,7 +5,7 @@ import { CommittedState } from '../../../../src/service/actors/system/effects/co
 import { EffectQueue } from '../../../../src/service/actors/system/effects/effect-queue.ts';
 import { ActorTimerScheduler } from '../../../../src/service/actors/system/timer-scheduler.ts';
 import { runs } from '../../../support/runs.ts';
-import { compareSeeds } from './compare.ts';
+import { compareSeeds, findDisagreement } from './compare.ts';
 import { memoryBackend } from './memory-backend.ts';
 
 /** To run other seeds: `FIRST_SEED=1000 MACHINES=20000 npm run jest -- differential.slow -t random --testPathIgnorePatterns node_modules`. */
@@ -17,11 +17,7 @@ afterEach(() => void jest.restoreAllMocks());
 test(
   'random machines behave the same as durable actors and in plain XState',
   async () => {
-    const { failure, steps, excused } = await compareSeeds(memoryBackend, FIRST_SEED, MACHINES);
-    expect(failure).toBeUndefined();
-    // Guards against a generator whose machines end immediately, or that documented differences explain away.
-    expect(steps).toBeGreaterThan(4 * MACHINES);
-    expect(excused.length).toBeLessThan(1 + MACHINES / 50);
+    expect(await findDisagreement(memoryBackend, FIRST_SEED, MACHINES)).toBeUndefined();
   },
   120_000 + 2000 * MACHINES,
 );

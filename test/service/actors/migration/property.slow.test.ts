@@ -198,6 +198,11 @@ test('migration preserves promises, timers, and history across additions, reorde
   expect(await check(runs(100, 3000))).toMatchObject({ failed: false });
 }, 600_000);
 
+/** An exception doesn't count, because it can come from a mock that no longer fits its caller. */
+const wrongResult = {
+  errorInstance: expect.objectContaining({ message: 'Property failed by returning false' }),
+};
+
 const pairByPosition = (_: string, olds: unknown[], news: unknown[]) =>
   new Map(olds.slice(0, news.length).map((old, index) => [old, { next: news[index] }]));
 
@@ -212,7 +217,7 @@ test.each<[string, string, object]>([
 ])(
   'the migration property detects an injected bug that %s',
   async (_, file, overrides) => {
-    expect(await withBug(file, overrides, () => check(500))).toMatchObject({ failed: true });
+    expect(await withBug(file, overrides, () => check(500))).toMatchObject(wrongResult);
   },
   600_000,
 );
@@ -232,7 +237,7 @@ test.each<[string, string, object]>([
       });
       return fc.check(property, { numRuns: 3000, endOnFailure: true });
     });
-    expect(result).toMatchObject({ failed: true });
+    expect(result).toMatchObject(wrongResult);
   },
   600_000,
 );
