@@ -112,8 +112,8 @@ describe("check returns Maelstrom's verdict for each consistency model", () => {
 
   it.each(some(testsWithModels, 3))('%s', (_title, test) => {
     for (const [model, recorded] of Object.entries<any>(test.recorded['by-model'])) {
-      // This model now prohibits more anomalies than when it was recorded.
-      if (model === 'read-atomic') continue;
+      // This model now prohibits more anomalies than when it was recorded, so only INVALID must stay.
+      if (model === 'read-atomic' && recorded['valid?'] !== false) continue;
       const { workload } = check(test, { consistencyModels: [model] });
       expect([model, workload['valid?']]).toEqual([model, recorded['valid?']]);
     }
