@@ -12,6 +12,9 @@ import { PrivateFiles } from '../../../../src/harness/runner/simulation/private-
 import { CURRENT_RELEASE, findRelease } from '../../../support/releases.ts';
 import { runs, some } from '../../../support/runs.ts';
 
+/** The warning of an invalid test whose twin used real files. */
+const repeatedWrites = { node: 'n0', text: expect.stringContaining('repeated each write') };
+
 const root = fs.mkdtempSync(join(tmpdir(), 'private-files-'));
 afterAll(() => fs.rmSync(root, { recursive: true }));
 afterEach(() => void jest.restoreAllMocks());
@@ -289,7 +292,7 @@ it.each(some(nodesWithFiles, 15))(
     expect(history.some(({ type }) => type === 'ok')).toBe(true);
     const warning = expect.stringMatching(/real files.*no scratch/s);
     expect(logs.map(({ text }) => text)).toEqual(
-      use === findWithPackage && nodesForBug > 3 ? [warning] : [],
+      use === findWithPackage && nodesForBug > 3 ? [warning] : hasBug ? [repeatedWrites.text] : [],
     );
   },
 );
@@ -300,7 +303,7 @@ it("a node's own file error gets no warning about private files", async () => {
     `const onEcho = () => { fs.mkdirSync(${path}, { recursive: true }); fs.writeFileSync(${path} + '/missing/state', ''); };`,
   );
   expect([valid, summary]).toEqual([false, expect.stringContaining('ENOENT')]);
-  expect(logs.filter(({ text }) => text.includes('parallel run'))).toEqual([]);
+  expect(logs.filter(({ text }) => text.includes('private copies'))).toEqual([]);
 });
 
 const importCreateRequire = "import { createRequire } from 'node:module';";
@@ -397,7 +400,11 @@ it.each(some(lateBypasses, Object.keys(fsBypasses).length))(
   "an invariant on $kind is right if $user first reads a node's files after the trials (bug: $hasBug)",
   async ({ invariant, bypass, hasBug }) => {
     const { valid, summary, logs } = await simulateLateUse(bypass, invariant, hasBug);
-    expect([valid, summary.includes('invariant: broken'), logs]).toEqual([!hasBug, hasBug, []]);
+    expect([valid, summary.includes('invariant: broken'), logs]).toEqual([
+      !hasBug,
+      hasBug,
+      hasBug ? [repeatedWrites] : [],
+    ]);
   },
 );
 
@@ -412,7 +419,10 @@ it.each([CURRENT_RELEASE, findRelease('51308ffe')].filter(Boolean))(
     };
     const ghost = invariants['a ghost variable'];
     const { summary, logs } = await simulateLateUse(fsBypasses['a subprocess'], ghost, true, build);
-    expect([summary, logs]).toEqual([expect.stringContaining('invariant: broken'), []]);
+    expect([summary, logs]).toEqual([
+      expect.stringContaining('invariant: broken'),
+      [repeatedWrites],
+    ]);
   },
 );
 
