@@ -1,3 +1,8 @@
+// Private copies of files for the twin, which exists only for compatibility (see `invariant-twin.ts`).
+//
+// Only the patched `fs` functions see the copies. Writes through native addons, shared descriptors,
+// exit listeners, and rarer functions such as `mkdtempSync` reach the real files. The copy of a link
+// is a regular file. An error that the twin throws in an `fs` callback ends the process.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';

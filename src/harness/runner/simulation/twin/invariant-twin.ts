@@ -1,3 +1,6 @@
+// The twin exists only for compatibility: without it, released programs whose invariants use classes
+// or module variables would get wrong verdicts. It is frozen, so add no patterns or patched functions.
+//
 // An invariant is one function for all nodes, so it belongs to one instance of the module. If each
 // node has its own instance, `instanceof` fails for the nodes' classes, their symbols differ, and a
 // ghost variable, which actions write only for the invariant to read, stays empty.
@@ -8,29 +11,43 @@
 // depends on its instance. Messages can't be compared instead of views,
 // because a shared message counter changes them harmlessly, and equal messages don't imply equal
 // views. To keep the runs alike, all instances draw the same random numbers while they load.
+//
+// The twin repeats the nodes' side effects, so it writes to private copies of files. It uses the real
+// files if it fails a trial because of the copies, or if `detect-fs-bypass.ts` in the bundler finds:
+//
+// - In any module, a deletion from `require.cache`, or a module name that ends in `child_process`,
+//   `sqlite`, or `sqlite3`.
+// - In the user's code, worker threads, or an `fs` function that can't see the copies, such as
+//   `cpSync`, `opendirSync`, `symlinkSync`, `readlink`, `watch`, or an asynchronous `readdir`.
+// - A computed path for `import()`, `require`, or `loadEnvFile`, or a renamed `createRequire` result.
+// - Inside a function, `realpathSync`, `loadEnvFile`, or a file path for `require` or `require.resolve`.
+//
+// So does a node that 51308ffe or an earlier version built, or whose code is too deeply nested to
+// search. The search can miss a renamed function, and can match a comment or an unrelated name.
+// A twin that first fails after the trials causes a warning, and the verdict can then be wrong.
 import { inspect } from 'node:util';
-import type { NodeProgram } from '../../../node/api/define-node.ts';
-import { addFields } from '../../../node/wire/add-fields.ts';
-import { splitDescription } from '../../../node/wire/user-frame.ts';
-import type { HostMode } from '../../cluster/hosts/machine-host.ts';
-import { NodeSandbox } from '../../cluster/simulated-node/node-sandbox.ts';
-import { PausableClock } from '../../cluster/time/pausable-clock.ts';
-import { SimulatedClock } from '../../cluster/time/simulated-clock.ts';
-import type { InvariantCheck } from '../../cluster/simulated-node/invariant-monitor.ts';
-import { areRecordingsEqual } from '../../cluster/simulated-node/recorded-value.ts';
+import type { NodeProgram } from '../../../../node/api/define-node.ts';
+import { addFields } from '../../../../node/wire/add-fields.ts';
+import { splitDescription } from '../../../../node/wire/user-frame.ts';
+import type { HostMode } from '../../../cluster/hosts/machine-host.ts';
+import { NodeSandbox } from '../../../cluster/simulated-node/node-sandbox.ts';
+import { PausableClock } from '../../../cluster/time/pausable-clock.ts';
+import { SimulatedClock } from '../../../cluster/time/simulated-clock.ts';
+import type { InvariantCheck } from '../../../cluster/simulated-node/invariant-monitor.ts';
+import { areRecordingsEqual } from '../../../cluster/simulated-node/recorded-value.ts';
 import {
   hasInvariants,
   isPureView,
   validateView,
-} from '../../cluster/simulated-node/validate-view.ts';
+} from '../../../cluster/simulated-node/validate-view.ts';
 import {
   type CapturedView,
   checkInvariant,
   checkTransitionInvariant,
   restoreView,
-} from '../../cluster/simulated-node/view-checks.ts';
-import type { TrialResults } from './choose-mode.ts';
-import { withImmediateReads } from './immediate-reads.ts';
+} from '../../../cluster/simulated-node/view-checks.ts';
+import type { TrialResults } from '../choose-mode.ts';
+import { withImmediateReads } from '../immediate-reads.ts';
 import { PrivateFiles } from './private-files.ts';
 import {
   logWarning,
@@ -40,7 +57,7 @@ import {
   type SimulationOutcome,
   startRun,
   type SteppedRun,
-} from './single-run.ts';
+} from '../single-run.ts';
 
 const DISAGREEMENT_WARNING =
   "An invariant gives another result if the nodes share their module. The verdict comes from the run with separate modules, in which view.node sees only its own node's variables. Return plain data about one node from view.node, and combine the nodes' data in the invariant.";
