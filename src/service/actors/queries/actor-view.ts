@@ -6,7 +6,7 @@ import { getActorStatus, getStateTags } from '../system/states.ts';
 import { toDisplayJson, withDisplayLimit } from '../values/display.ts';
 import type { ActorDetails, ActorView } from './follow-actor.ts';
 import type { PersistedActorSnapshot } from '../system/system-actor.ts';
-import { maskUserInfo } from '../history/mask-text.ts';
+import { maskUserInfo } from '../history/masking/mask-text.ts';
 
 export { toDisplayJson };
 

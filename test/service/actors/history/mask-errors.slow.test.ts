@@ -7,8 +7,8 @@ import { inspect } from 'node:util';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { type AnyStateMachine, assign, createMachine, fromCallback, fromPromise } from 'xstate';
-import { maskRecordedErrors } from '../../../../src/service/actors/history/mask-errors.ts';
-import { maskText } from '../../../../src/service/actors/history/mask-text.ts';
+import { maskRecordedErrors } from '../../../../src/service/actors/history/masking/mask-errors.ts';
+import { maskText } from '../../../../src/service/actors/history/masking/mask-text.ts';
 import { pack, unpack } from '../../../../src/service/actors/serialization.ts';
 import { isThorough } from '../../../support/runs.ts';
 

@@ -1,6 +1,6 @@
 import { runWithErrorBoundary } from '../../../../node/runtime/error-boundary.ts';
 import { createLog } from '../../../../node/runtime/log.ts';
-import { maskText } from '../../history/mask-text.ts';
+import { maskText } from '../../history/masking/mask-text.ts';
 import { getRedactedNames } from '../../machine-module.ts';
 import { getErrorMessage } from '../../system/side-effects.ts';
 import type { HostEnvironment } from '../host-environment.ts';

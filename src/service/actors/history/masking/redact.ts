@@ -1,6 +1,6 @@
 import type { AnyStateMachine } from 'xstate';
-import { deserializeActorState, serializeActorState } from '../system/persisted-actor.ts';
-import type { PersistedActorSnapshot } from '../system/system-actor.ts';
+import { deserializeActorState, serializeActorState } from '../../system/persisted-actor.ts';
+import type { PersistedActorSnapshot } from '../../system/system-actor.ts';
 import { copyMembers } from './copy-members.ts';
 import { REDACTED } from './mask-text.ts';
 

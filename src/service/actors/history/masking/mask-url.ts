@@ -1,4 +1,4 @@
-import { getBuiltInTag, isObject } from '../values/properties.ts';
+import { getBuiltInTag, isObject } from '../../values/properties.ts';
 import { copyMembers } from './copy-members.ts';
 import { REDACTED } from './mask-text.ts';
 

@@ -1,11 +1,11 @@
-import { errorToRecord, METADATA, restoreError } from '../values/errors.ts';
+import { errorToRecord, METADATA, restoreError } from '../../values/errors.ts';
 import {
   defineOwnProperty,
   isError,
   isObject,
   isPlainObject,
   padWithHoles,
-} from '../values/properties.ts';
+} from '../../values/properties.ts';
 
 /**
  * Copies an array, map, set, error, or plain object, and returns any other value unchanged.

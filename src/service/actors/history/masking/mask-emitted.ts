@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AnyEventObject } from 'xstate';
-import { isErrorEvent } from '../../../node/statechart/events.ts';
-import type { Json } from '../../../node/wire/json-value.ts';
-import { withVisibleType } from '../system/history-events.ts';
-import { toDisplayJson } from '../values/display.ts';
-import { isError } from '../values/properties.ts';
+import { isErrorEvent } from '../../../../node/statechart/events.ts';
+import type { Json } from '../../../../node/wire/json-value.ts';
+import { withVisibleType } from '../../system/history-events.ts';
+import { toDisplayJson } from '../../values/display.ts';
+import { isError } from '../../values/properties.ts';
 import { collectParts } from './copy-members.ts';
 import { ErrorMasker } from './mask-errors.ts';
 import { createOriginalMasker } from './mask-originals.ts';

@@ -1,7 +1,7 @@
 import { inspect, type InspectOptions, types } from 'node:util';
-import { isErrorEvent } from '../../../node/statechart/events.ts';
+import { isErrorEvent } from '../../../../node/statechart/events.ts';
 import { isUrl } from './mask-url.ts';
-import { isError, isObject, isPlainObject } from '../values/properties.ts';
+import { isError, isObject, isPlainObject } from '../../values/properties.ts';
 import { copyMembers } from './copy-members.ts';
 import { ErrorMasker } from './mask-errors.ts';
 import { maskText, REDACTED } from './mask-text.ts';
