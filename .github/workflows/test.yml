@@ -7,6 +7,10 @@ on:
 permissions:
   contents: read
 
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
 jobs:
   test:
     runs-on: ubuntu-latest
@@ -38,23 +42,3 @@ jobs:
           cache: npm
       - run: npm cit
       - run: npm run jest -- invalid-paths package-files program-source redact-paths --testPathIgnorePatterns /node_modules/
-
-  slow:
-    runs-on: ubuntu-latest
-    timeout-minutes: 300
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          fetch-depth: 0 # The upgrade tests build earlier releases.
-      - uses: actions/setup-node@v6
-        with:
-          node-version: '24'
-          cache: npm
-      # The runner includes a browser. The cluster, PostgreSQL, and alert tests are skipped without these packages.
-      - run: sudo apt-get update && sudo apt-get install -y nats-server pgbouncer postgresql prometheus
-      - run: npm ci
-      - run: .ci/build-releases "$RUNNER_TEMP/releases"
-      - run: npm run test:slow
-        env:
-          RELEASES: ${{ runner.temp }}/releases
-          CHROMIUM_BIN: /usr/bin/google-chrome

@@ -1,4 +1,4 @@
-# Tests against the latest upstream releases: Maelstrom, whose verdicts we must match, and XState.
+# Runs the full-size suite, and tests against the latest releases of Maelstrom and XState.
 name: weekly
 
 on:
@@ -8,6 +8,10 @@ on:
 
 permissions:
   contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
 
 jobs:
   maelstrom:
@@ -40,3 +44,26 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm run test:xstate -- 5
+
+  slow:
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier releases.
+      - uses: actions/setup-node@v6
+        with:
+          node-version: '24'
+          cache: npm
+      # The runner includes a browser. The cluster, PostgreSQL, and alert tests are skipped without these packages.
+      - run: sudo apt-get update && sudo apt-get install -y faketime nats-server pgbouncer postgresql prometheus
+      - run: npm ci
+      - run: .ci/build-releases "$RUNNER_TEMP/releases"
+      - name: Choose a new seed, unless the run was started by hand
+        if: github.event_name == 'schedule'
+        run: printf '%s\n' "SEED=${GITHUB_RUN_NUMBER}000" "FIRST_SEED=${GITHUB_RUN_NUMBER}000" | tee -a "$GITHUB_ENV"
+      - run: npm run test:slow
+        env:
+          RELEASES: ${{ runner.temp }}/releases
+          CHROMIUM_BIN: /usr/bin/google-chrome
