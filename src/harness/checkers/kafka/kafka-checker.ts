@@ -130,7 +130,7 @@ function describeAnomaly(
     case 'inconsistent-offsets':
       return `Offset ${offsetList} of log ${key} ${describeOffsetAssignments(rows, nodes) ?? `holds multiple messages: ${formatValueList(messages)}`}`;
     case 'lost-write':
-      return `Message ${firstMessage} at offset ${offsetList} of log ${key} was never polled, but later messages were. Check that a poll returns every message from the requested offset onward`;
+      return `Message ${firstMessage} at offset ${offsetList} of log ${key} was never polled, but later messages were`;
     case 'nonmonotonic-poll':
       return `A client polled message ${firstMessage} of log ${key} and then went back to message ${secondMessage}. Check that a poll starts at the requested offset`;
     case 'int-poll-skip':
