@@ -2,7 +2,7 @@ import type { KafkaAnomalyType } from './kafka/kafka-anomaly.ts';
 import { ANOMALIES } from './transactions/anomalies/anomaly-types.ts';
 
 // A later read can still return a value that looks `lost`.
-const sets = ['repeated', 'invented', 'hidden'];
+const sets = ['repeated', 'invented', 'hidden', 'stale'];
 // Only final reads are checked, and no add follows them.
 const counters = ['wrong sum'];
 const transactions = Object.keys(ANOMALIES).filter((type) => ANOMALIES[type]!.rulesOut.length > 0);

@@ -84,6 +84,19 @@ it.each<[string, string, unknown[]]>([
   expect(checkInterrupted(workload, readRecorded(workload, name).slice(0, -1))).toEqual(verdicts);
 });
 
+it('a read that exceeded maxStaleness makes an unfinished test invalid', () => {
+  const events = buildSequentialHistory([
+    ['add', 1, 'ok'],
+    ['read', null, 'ok', []],
+    ['read', null, 'ok', [1]],
+  ]);
+  const file = join(folder, 'stale.ndjson');
+  writeFileSync(file, events.map((event) => JSON.stringify(event)).join('\n'));
+  const check = (maxStaleness: number) =>
+    checkHistory(file, findWorkload('g-set'), { maxStaleness })['valid?'];
+  expect([check(0), check(100)]).toEqual([false, 'unknown']);
+});
+
 it('only a failure under a goal of total availability makes an interrupted test invalid', () => {
   const events = buildSequentialHistory([
     ['generate', null, 'ok', 1],
