@@ -39,3 +39,6 @@ export const mistaken: View<Context, Fields> = {
   // @ts-expect-error `price` isn't declared.
   invariant: (nodes) => nodes.find(({ price }) => price < 0)?.id,
 };
+
+// @ts-expect-error The field is named `isLeader`.
+export const misspelled: View<Context> = { node: () => ({ leader: true }) };
