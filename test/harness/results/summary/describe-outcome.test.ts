@@ -82,13 +82,21 @@ describe('the summary of a test', () => {
     const evidence = { value: 3, expected: 7, picture: { kind: 'sums' as const, steps: [] } };
     const wrong = createFinding('wrong sum', 'Wrong.', evidence, 'Read 3 instead of 7');
     expect(summarize([wrong])).toEqual(['wrong sum: Read 3 instead of 7', '']);
+    wrong.add({ value: 5, expected: 7, process: 1 });
+    expect(summarize([wrong])).toEqual([
+      'Read 3 instead of 7',
+      'wrong sum  Other final reads returned 5 at n1',
+    ]);
   });
 
   it('lists a future read before the cycles, and as harmless only without them', () => {
-    const picture = { kind: 'cycle' as const, transactions: [], edges: [] };
-    const cycle = createFinding('G1c', 'Cycle.', { picture });
+    const cycle = createFinding('G1c', 'Cycle.', { why: ['T1: r 1'] });
     const future = { ...createFinding('future-read', 'Too early.'), maelstrom: true };
-    expect(summarize([cycle, future])).toEqual(['G1c: Cycle', 'future-read  Too early.']);
+    expect(summarize([cycle, future])).toEqual([
+      'Cycle',
+      'future-read  Too early.',
+      'G1c  T1: r 1',
+    ]);
     expect(summarize([future]).at(-1)).toMatch(/does not fail the test/);
   });
 
