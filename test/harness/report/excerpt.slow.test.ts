@@ -160,6 +160,12 @@ it('the excerpt shortens long bodies and escapes control characters', async () =
   expect(lines).toContainEqual(expect.stringMatching(/"\\u009b\\nx{1,100}…x{1,50}end"\}$/));
 });
 
+it.each(['', 'x'])('the excerpt splits no emoji that precedes %j', async (suffix) => {
+  const node = createSet(() => false, { note: '😀'.repeat(100) + suffix, in_reply_to: 0 });
+  const text = getLines(await simulate({ node, workload: 'g-set' })).join();
+  expect(text).toContain('😀…😀');
+});
+
 it.each<[string, boolean, object]>([
   ['a valid test', true, {}],
   ['a kill', false, { schedule: [{ kind: 'kill', from: 9, to: 10, nodes: ['n0', 'n1'] }] }],
