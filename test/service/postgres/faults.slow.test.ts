@@ -42,6 +42,9 @@ const MAX_CONNECTIONS = 4;
 /** How often a fault is injected at most, if stalls of the test keep weakening its checks. */
 const MAX_ATTEMPTS = 4;
 
+/** The test's notes about events that can count as a crash of an owner. */
+const CRASH_NOTES = /an owner will crash|second fault: kill|the test stalled/;
+
 /**
  * Records each time that the server has more sessions than the processes may open. A session
  * outlives its client briefly, so an excess counts only if it lasts for three seconds.
@@ -150,8 +153,10 @@ async function inject(
   const stallsBefore = deployment.stallCount;
   const countStalls = () => deployment.stallCount - stallsBefore;
   // Crash counts would add up across faults and delay actors for minutes. A graceful restart resets them.
+  // Even crashes that have delayed nothing yet would be blamed on a fault that crashes no owner.
+  const suspectPattern = crashesOwner ? /Restart delayed/ : CRASH_NOTES;
   const hasSuspects =
-    !keepsCrashCounts && deployment.log.includes('Restart delayed', workload.crashLogStart);
+    !keepsCrashCounts && suspectPattern.test(deployment.log.slice(workload.crashLogStart));
   if (hasSuspects || deployment.processes.some(({ build }) => build.entry !== entry)) {
     // Each entry point compiles the machine differently, so with shards, returning to one would be a rollback.
     const { version } = (deployment.processes[0] as ServiceProcess).build;
@@ -161,7 +166,7 @@ async function inject(
     await expectRecovery(scene, hasShards);
     workload.crashLogStart = deployment.log.length;
   }
-  const logStart = deployment.log.length;
+  if (crashesOwner) deployment.note('an owner will crash');
   const countStarts = () => deployment.getJobStarts(WITNESS).length;
   const [startsBefore, launchesBefore] = [countStarts(), deployment.launchCount];
   const startedAt = Date.now();
@@ -175,9 +180,8 @@ async function inject(
   const moves = hasShards ? takeovers + deployment.launchCount - launchesBefore : 0;
   expect(countStarts() - startsBefore).toBeLessThanOrEqual(takeovers + moves);
   if (countStalls() > 0) return false;
-  const log = deployment.log.slice(logStart);
-  const mayDelay = crashesOwner || log.includes('second fault: kill');
-  expect(mayDelay ? null : log.match(/.*Restart delayed.*/g)).toBeNull();
+  const log = deployment.log.slice(workload.crashLogStart);
+  expect(CRASH_NOTES.test(log) ? null : log.match(/.*Restart delayed.*/g)).toBeNull();
   return true;
 }
 
