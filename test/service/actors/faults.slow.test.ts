@@ -38,7 +38,7 @@ test('actors neither lose nor duplicate events under process, network, clock, an
     if (results['valid?'] !== true) inconclusive.push(seed);
   }
   expect(inconclusive.filter((seed) => seeds.includes(seed))).toEqual([]);
-  expect(inconclusive.length).toBeLessThan(allSeeds.length / 4);
+  expect(inconclusive.length).toBeLessThan(allSeeds.length / 20);
 }, 900_000);
 
 test('the actors workload sends sample events and detects a machine that depends on an outside variable', async () => {
