@@ -54,7 +54,10 @@ it('docs/README.md links to every page in docs/, except for the API pages', () =
 
 it('the npm package contains every file that its user guides link to', () => {
   const command = 'npm pack --dry-run --json --ignore-scripts 2>/dev/null';
-  const [{ files }] = JSON.parse(execSync(command, { cwd: root, encoding: 'utf8' }));
+  // npm 12 prints an object by package name, and earlier versions print an array.
+  const [{ files }] = Object.values<any>(
+    JSON.parse(execSync(command, { cwd: root, encoding: 'utf8' })),
+  );
   const packed: string[] = files.map(({ path }: { path: string }) => path);
   const guides = packed.filter((path) =>
     /^(README|machines\/.*|docs\/(tutorials|how-to)\/.*)\.md$/.test(path),
