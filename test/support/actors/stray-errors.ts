@@ -38,9 +38,11 @@ const fixture = new ActorHostFixture(
     },
   }),
 );
-const ids = ['timer', 'promise', 'healthy'];
-for (const type of [...ids, 'action']) await fixture.send(type, { type });
-await delay(50);
+const ids = ['promise', 'timer', 'healthy'];
+for (const type of [...ids, 'action']) {
+  await fixture.send(type, { type });
+  await delay(50); // Outlasts the actor's own timer, so that the errors occur in order.
+}
 const statuses = ids.map((id) => {
   const { status, error = null } = fixture.view(id);
   return [id, [status, error]];
