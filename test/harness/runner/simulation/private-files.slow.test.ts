@@ -291,8 +291,10 @@ it.each(some(nodesWithFiles, 15))(
     // The bug is in a node's second request, so a false alarm would end the test earlier.
     expect(history.some(({ type }) => type === 'ok')).toBe(true);
     const warning = expect.stringMatching(/real files.*no scratch/s);
+    // `readdirSync` can read the twin's private files, so no write is repeated.
+    const writeWarnings = hasBug && user !== 'readdirSync' ? [repeatedWrites.text] : [];
     expect(logs.map(({ text }) => text)).toEqual(
-      use === findWithPackage && nodesForBug > 3 ? [warning] : hasBug ? [repeatedWrites.text] : [],
+      use === findWithPackage && nodesForBug > 3 ? [warning] : writeWarnings,
     );
   },
 );
