@@ -42,8 +42,11 @@ const MAX_CONNECTIONS = 4;
 /** How often a fault is injected at most, if stalls of the test keep weakening its checks. */
 const MAX_ATTEMPTS = 4;
 
-/** The test's notes about events that can count as a crash of an owner. */
-const CRASH_NOTES = /an owner will crash|second fault: kill|the test stalled/;
+/**
+ * Log lines about events that can count as a crash of an owner. That a lost lease counts is a known
+ * bug, which has a failing test in `actors/host/crash-loops.slow.test.ts`.
+ */
+const CRASH_NOTES = /an owner will crash|second fault: kill|the test stalled|no longer owns/;
 
 /**
  * Records each time that the server has more sessions than the processes may open. A session

@@ -243,6 +243,17 @@ test('outages that move ownership among four processes never fail a healthy acto
   expect([...supervisor.started.keys()]).toEqual(['healthy']);
 });
 
+// Known bug: a new owner can't tell whether the previous one crashed or only lost its lease.
+test.failing('outages that move ownership never delay a healthy actor', async () => {
+  const supervisor = new Supervisor();
+  await supervisor.addHealthy(4);
+  for (let count = 0; count < 3; count++) {
+    thisProcess.id = createProcessId();
+    await supervisor.end('outage');
+  }
+  expect([...supervisor.started.values()]).toEqual([0, 0, 0, 0]);
+});
+
 test.each([100, 600, 900, 2000, 5000, 20_000])(
   'unrelated crashes every %i ms never fail a healthy actor',
   async (periodMs) => {
