@@ -60,7 +60,7 @@ describe('summarizeResults', () => {
     ],
   ])('summarizes the %s recording "%s"', (workload, name, text) => {
     const results = checkWorkloadHistory(workload, readRecorded(workload, name), {}, nodes);
-    expect(summarizeResults(results).text).toBe(text);
+    expect(summarizeResults(results, 'maelstrom').text).toBe(text);
   });
 
   it.each([
@@ -90,7 +90,7 @@ describe('summarizeResults', () => {
       .map((event, index) => ({ ...event, index, time: index }));
     const results = checkWorkloadHistory(workload, events as never, {}, nodes);
     expect([results['valid?'], results['strictly-valid?']]).toEqual([true, false]);
-    expect(summarizeResults(results).text).toBe(text);
+    expect(summarizeResults(results, 'maelstrom').text).toBe(text);
   });
 
   it('distinguishes a message polled at the wrong offset from a duplicate', () => {
@@ -99,9 +99,9 @@ describe('summarizeResults', () => {
       const [[f, key, [offset, message]]] = event.value as [[string, string, [number, number]]];
       return { ...event, value: [[f, key, [offset + 1000, message]]] };
     });
-    expect(summarizeResults(checkWorkloadHistory('kafka', shifted, {}, nodes)).text).toMatch(
-      /^Message \d+ of log \d+ was acknowledged at offset 100(\d) but polled at \1$/,
-    );
+    expect(
+      summarizeResults(checkWorkloadHistory('kafka', shifted, {}, nodes), 'maelstrom').text,
+    ).toMatch(/^Message \d+ of log \d+ was acknowledged at offset 100(\d) but polled at \1$/);
   });
 
   it('reports an unknown verdict for a counter with no adds', () => {
@@ -111,7 +111,7 @@ describe('summarizeResults', () => {
       reads.map((event, index) => ({ ...event, index, value: event.type === 'ok' ? 0 : null })),
     );
     expect(results['valid?']).toBe('unknown');
-    expect(summarizeResults(results).text).toBe(
+    expect(summarizeResults(results, 'maelstrom').text).toBe(
       'Clients never changed the counter, so there was no sum to check',
     );
   });
@@ -126,7 +126,9 @@ describe('summarizeResults', () => {
       ['read', none, 'ok', [2], undefined, second],
     ]);
     const results = checkWorkloadHistory('g-set', history, {}, nodes);
-    expect(summarizeResults(results).text).toBe('2 values were missing on some nodes: 1 and 2');
+    expect(summarizeResults(results, 'maelstrom').text).toBe(
+      '2 values were missing on some nodes: 1 and 2',
+    );
     const [, figures] = results.summary?.find(([name]) => name === 'values') ?? [];
     expect(figures).toBe(
       '2 added: 0 on all nodes, 2 missing on some (1 missing from the last read), 0 never read',
@@ -136,9 +138,11 @@ describe('summarizeResults', () => {
   it("uses a custom workload's message and appends the preceding events", () => {
     const lost = new Suspicion('lost', 'Jobs were never claimed.');
     const conclude = () => new TestChecker({ conclude: () => ({ findings: [lost] }) }).conclude();
-    expect(summarizeResults(conclude()).text).toBe('No anomalies found in 0 operations');
+    expect(summarizeResults(conclude(), 'maelstrom').text).toBe(
+      'No anomalies found in 0 operations',
+    );
     lost.add({ value: 7, precededBy: ['n1 was killed'] });
-    expect(summarizeResults(conclude())).toEqual({
+    expect(summarizeResults(conclude(), 'maelstrom')).toEqual({
       text: 'Jobs were never claimed. n1 was killed',
       finding: 'lost',
     });

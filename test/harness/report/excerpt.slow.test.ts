@@ -188,7 +188,7 @@ it('an error in the excerpt does not interrupt the reading of the run', () => {
       results: { findings: [{ type: 'unavailable', maelstrom: false, evidence: [] }] },
       events: () => [orphan, orphan],
     } as never,
-    false,
+    'maelstrom',
   )!;
   expect([[...transcript.events()], format()]).toEqual([[orphan, orphan], []]);
 });

@@ -9,7 +9,7 @@ it.each([
   'buildFindingDiagrams gives each diagram of a finding a unique name: %s, %s',
   (workload, name) => {
     const { findings } = checkWorkloadHistory(workload, readRecorded(workload, name));
-    const names = buildFindingDiagrams(findings, undefined, () => undefined).map(
+    const names = buildFindingDiagrams(findings, 'maelstrom', undefined, () => undefined).map(
       (diagram) => `${diagram.finding} ${diagram.name}`,
     );
     expect(names.length).toBeGreaterThan(1);

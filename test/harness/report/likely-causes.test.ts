@@ -14,7 +14,11 @@ it('addLikelyCauses names the node that logged an error even if no client uses t
   const resultsWithCauses = addLikelyCauses(results, [
     { node: 'n3', text, before: 0, error: parseLoggedErrors(text)[0] as LoggedError },
   ]);
-  const [[, row] = []] = buildFindingRows(resultsWithCauses, (process) => `n${process % 2}`);
+  const [[, row] = []] = buildFindingRows(
+    resultsWithCauses,
+    'maelstrom',
+    (process) => `n${process % 2}`,
+  );
   expect(row).toMatch(/^Nodes logged an error at n3\./);
 });
 

@@ -1,4 +1,4 @@
-import type { Evidence } from '../../checkers/finding.ts';
+import type { Evidence, Rules } from '../../checkers/finding.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import type { Transcript } from '../../results/read-journal.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
@@ -19,10 +19,7 @@ interface ExcerptRecording {
  * Records the messages around the first failing finding that has a rule. It observes the reading
  * that the report does anyway, because parsing a journal again would cost far more than the excerpt.
  */
-export function recordExcerpt(
-  run: SavedRunRecord,
-  isStrict: boolean,
-): ExcerptRecording | undefined {
+export function recordExcerpt(run: SavedRunRecord, rules: Rules): ExcerptRecording | undefined {
   let hasFailed = false;
   /** Evidence and messages are user data, and an error must not cost the rest of the summary. */
   const attempt = <T>(action: () => T): T | undefined => {
@@ -40,7 +37,7 @@ export function recordExcerpt(
     }
   }
   for (const finding of run.results.findings) {
-    const isFailing = finding[isStrict ? 'strict' : 'maelstrom'] === false;
+    const isFailing = finding[rules] === false;
     const rule = isFailing && attempt(() => chooseRule(finding, run));
     if (!rule) continue;
     let collector: ExchangeCollector | undefined;

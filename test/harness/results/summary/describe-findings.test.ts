@@ -28,15 +28,15 @@ const checkSteps = (...steps: Step[]) =>
 describe('getRunVerdict', () => {
   it("returns Maelstrom's verdict by default and the strict verdict on request", () => {
     const repeated = checkSteps(read([1, 2, 2]));
-    expect(getRunVerdict(repeated)).toEqual({ 'valid?': true, reason: null });
-    expect(getRunVerdict(repeated, true)).toEqual({
+    expect(getRunVerdict(repeated, 'maelstrom')).toEqual({ 'valid?': true, reason: null });
+    expect(getRunVerdict(repeated, 'strict')).toEqual({
       'valid?': false,
       reason: 'Reads returned values more than once: 2',
     });
   });
 
   it('uses the most severe finding as the reason', () => {
-    const { reason } = getRunVerdict(checkSteps(read([1, 1])));
+    const { reason } = getRunVerdict(checkSteps(read([1, 1])), 'maelstrom');
     expect(reason).toBe('A value was lost: 2');
   });
 
@@ -46,7 +46,10 @@ describe('getRunVerdict', () => {
       {},
       createUnknownFinding('stopped', 'interrupted'),
     );
-    expect(getRunVerdict(results)).toEqual({ 'valid?': 'unknown', reason: 'interrupted' });
+    expect(getRunVerdict(results, 'maelstrom')).toEqual({
+      'valid?': 'unknown',
+      reason: 'interrupted',
+    });
   });
 });
 
@@ -66,7 +69,7 @@ describe('a finding that quotes a huge value', () => {
     const finding = new Suspicion('wrong', 'A reply was wrong.');
     finding.add(evidence, part === 'its sentence' ? huge : undefined);
     const results = new TestChecker({ conclude: () => ({ findings: [finding] }) }).conclude({});
-    const text = `${getRunVerdict(results).reason}\n${buildFindingRows(results).flat().join(' ')}`;
+    const text = `${getRunVerdict(results, 'maelstrom').reason}\n${buildFindingRows(results, 'maelstrom').flat().join(' ')}`;
     expect(text).toContain('…');
     expect(text.length).toBeLessThan(3000);
   });
@@ -74,7 +77,11 @@ describe('a finding that quotes a huge value', () => {
 
 describe('the summary rows for findings', () => {
   it('name the affected nodes and mark findings that Maelstrom accepts', () => {
-    const rows = buildFindingRows(checkSteps(read([1, 1])), (process) => `n${process}`);
+    const rows = buildFindingRows(
+      checkSteps(read([1, 1])),
+      'maelstrom',
+      (process) => `n${process}`,
+    );
     expect(formatSummaryRows(rows)).toBe(
       [
         '      lost  Values that were acknowledged or read earlier are missing from the last read at n0: 2',
@@ -85,7 +92,7 @@ describe('the summary rows for findings', () => {
 
   it('show the deciding finding and a sentence for each other finding in the short form', () => {
     const results = checkSteps(read([1, 1]));
-    expect(formatSummaryRows(buildShortFindingRows(results))).toBe(
+    expect(formatSummaryRows(buildShortFindingRows(results, 'maelstrom'))).toBe(
       [
         '      lost  Values that were acknowledged or read earlier are missing from the last read at client 0: 2',
         '  repeated  Reads returned values more than once: 1. This alone does not fail the test.',
@@ -93,16 +100,14 @@ describe('the summary rows for findings', () => {
     );
     // In strict mode, a finding that Maelstrom accepts can decide the verdict.
     const accepted = checkSteps(read([1, 2, 2]));
-    expect(buildShortFindingRows(accepted, undefined, true)).toEqual(
-      buildFindingRows(accepted, undefined, true),
-    );
+    expect(buildShortFindingRows(accepted, 'strict')).toEqual(buildFindingRows(accepted, 'strict'));
   });
 
   it('group values that affect the same nodes', () => {
     const missing = new Suspicion('lost', 'Values are missing.');
     for (const value of [1, 2, 3]) missing.add({ value, process: [2, 10] });
     const getRowText = () =>
-      buildFindingRows({ findings: [missing] }, (process) => `n${process}`)[0]?.[1];
+      buildFindingRows({ findings: [missing] }, 'maelstrom', (process) => `n${process}`)[0]?.[1];
     expect(getRowText()).toBe('Values are missing at n2, n10: 1, 2, 3');
     missing.add({ value: 4, process: 0 });
     missing.add({ value: 1, process: 4 });
@@ -118,9 +123,9 @@ describe('the summary rows for findings', () => {
         ['cas', [0, [1, 2]], 'fail', undefined, ['precondition-failed', '']],
       ]),
     );
-    expect(getRunVerdict(failedCas)['valid?']).toBe(false);
-    expect(getRunVerdict(failedCas, true)['valid?']).toBe(true);
-    expect(formatSummaryRows(buildFindingRows(failedCas, undefined, true))).toMatch(
+    expect(getRunVerdict(failedCas, 'maelstrom')['valid?']).toBe(false);
+    expect(getRunVerdict(failedCas, 'strict')['valid?']).toBe(true);
+    expect(formatSummaryRows(buildFindingRows(failedCas, 'strict'))).toMatch(
       /^ *no success  No cas operation succeeded. This affects only the Maelstrom verdict/,
     );
   });
@@ -131,8 +136,8 @@ describe('the summary rows for findings', () => {
       net: { servers: none, clients: none },
       nemesis: { affected: { partition: 0 } },
     });
-    expect(getRunVerdict(results, true)['valid?']).toBe(true);
-    expect(formatSummaryRows(buildFindingRows(results, undefined, true))).toMatch(
+    expect(getRunVerdict(results, 'strict')['valid?']).toBe(true);
+    expect(formatSummaryRows(buildFindingRows(results, 'strict'))).toMatch(
       /untested .* This alone does not fail the test\./,
     );
   });
@@ -144,7 +149,12 @@ describe('the summary rows for findings', () => {
       conclude: () => ({ findings: [sour], figures: { moods: 2 } }),
     };
     const results = new TestChecker(customChecker).conclude();
-    expect(formatSummaryRows([...buildFindingRows(results), ...buildStatisticsRows(results)])).toBe(
+    expect(
+      formatSummaryRows([
+        ...buildFindingRows(results, 'maelstrom'),
+        ...buildStatisticsRows(results),
+      ]),
+    ).toBe(
       [
         '      sour  The mood is not what it was: mood {"before":"sweet","after":["sour","bitter"]}',
         '            Nobody knows.',

@@ -26,7 +26,10 @@ function summarize(findings: Finding[], errors?: string): string[] {
   const results = check(findings);
   if (errors) results.summary = [['errors', errors]];
   const outcome = { end: 'failed' as const, failure: null, reason: null, loadBeganAt: 0, results };
-  const text = describeOutcome(outcome, completeOptions({ workload: 'echo' }), { isShort: true });
+  const text = describeOutcome(outcome, completeOptions({ workload: 'echo' }), {
+    rules: 'maelstrom',
+    isShort: true,
+  });
   return text.split(/\n+ */).slice(1);
 }
 
@@ -109,7 +112,7 @@ describe('the summary of a test', () => {
       const output = [
         ...summarize([finding, { ...finding, sentence: `${text}3` }], `${text}4`),
         formatClosingLine({ 'valid?': 'unknown', reason: text }),
-        ...assessChallenge({}, [{ results, verdict: getRunVerdict(results) }]).missed,
+        ...assessChallenge({}, [{ results, verdict: getRunVerdict(results, 'maelstrom') }]).missed,
       ];
       expect(output.join('').replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
     }

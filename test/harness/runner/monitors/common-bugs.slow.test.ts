@@ -50,8 +50,8 @@ async function getHeadline(
   const outcomes: TestOutcome[] = [];
   new TestRun(options, { clock, host, journals: [store] }, (end) => outcomes.push(end)).start();
   while (outcomes.length === 0) clock.step();
-  const { results } = explainRun(await store.close(outcomes[0] as TestOutcome), []);
-  return summarizeResults(results).text;
+  const { results } = explainRun(await store.close(outcomes[0] as TestOutcome), [], 'maelstrom');
+  return summarizeResults(results, 'maelstrom').text;
 }
 
 type HandlerSteps = ReturnType<Handler>;

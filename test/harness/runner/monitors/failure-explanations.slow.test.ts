@@ -34,7 +34,10 @@ async function getOutput(workload: string, program: NodeProgram, schedule: Fault
   const outcome = await runSimulation({ options, program, journals: [store], onLog });
   await store.end(outcome, { 'valid?': outcome.results['valid?'], reason: null });
   const { results } = writeReport(store.folder);
-  return [describeOutcome({ ...outcome, results }, options), ...new Set(logs)].join('\n');
+  return [
+    describeOutcome({ ...outcome, results }, options, { rules: 'maelstrom' }),
+    ...new Set(logs),
+  ].join('\n');
 }
 
 const kills = (...times: [node: string, from: number][]): Fault[] =>
