@@ -25,6 +25,15 @@ test('the group is ready only while every service is ready', async () => {
   await shop.close();
 });
 
+test.each(['/', '/api/'])('the group serves its routes under the path %s', async (path) => {
+  const shop = await serve({ cart }, { path, ...quiet });
+  await shop.cart.start('1');
+  const fetchStatus = async (route: string) => (await shop.fetch(createRequest(route))).status;
+  const statuses = await Promise.all([`${path}cart/1`, `${path}ready`].map(fetchStatus));
+  await shop.close();
+  expect(statuses).toEqual([200, 200]);
+});
+
 test('the group is healthy but not ready while it starts, and unhealthy after a service fails', async () => {
   const app = new ServiceGroupApp(['cart'], '');
   const fetchStatus = async (path: string) => (await app.fetch(createRequest(path))).status;
