@@ -211,3 +211,14 @@ test('serve() rejects a machine that has a protocol, and leaves the data directo
   await expect(serve(echo as never, options)).rejects.toThrow(/has a protocol.*maelstate run/);
   await (await serve(cart, options)).close();
 });
+
+test.each([
+  ['a service without a port', cart, {}, 1],
+  ['a group without a port', { cart, locks }, {}, 1],
+  ['a service with a port', cart, { port: 0 }, 0],
+])('serve() warns only if the token protects nothing: %s', async (_, source, options, count) => {
+  const logged: string[] = [];
+  const log = (text: string) => void logged.push(text);
+  await (await serve(source as typeof cart, { ...options, token: 'a'.repeat(32), log })).close();
+  expect(logged.filter((text) => text.includes('token option'))).toHaveLength(count);
+});
