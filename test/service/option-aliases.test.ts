@@ -25,6 +25,20 @@ test.each(['totalTimeoutMs', 'patienceMs'])('the client stops retrying after %s'
   expect(attempts).toBe(1);
 });
 
+test.each(['totalTimeoutMs', 'patienceMs'])(
+  'the client retries if %s is a string',
+  async (name) => {
+    let attempts = 0;
+    const call = async (_body: unknown, _id: number, timeoutMs: number) => {
+      if (++attempts < 3) throw new RpcError('temporarily-unavailable', 'No leader');
+      return { timeoutMs };
+    };
+    const transport = { call, engine: async () => 3, close: async () => {} };
+    const client = new ServiceClient(transport, { [name]: '30000', timeoutMs: '900' as never });
+    expect(await client.ask({ type: 'read' }, true)).toEqual({ timeoutMs: 900 });
+  },
+);
+
 test.each(['duplicates', 'doubles'])('verify() reads the duplicate bound from %s', async (name) => {
   const verifying = verify({ node: echo, workload: 'echo', [name]: -1 });
   await expect(verifying).rejects.toThrow(/duplicates.*0/);
