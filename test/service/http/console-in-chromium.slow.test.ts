@@ -285,6 +285,19 @@ const order = setup({
     await page.locator('h1 .badge', { hasText: 'stopped' }).waitFor();
   });
 
+  it('keeps an actor that ends while the Stop confirmation is open', async () => {
+    await orders.start('ending');
+    const page = await browser.newPage();
+    await open(page, '?id=ending');
+    const end = () => fetch(`${address}/order/ending`, { method: 'DELETE' });
+    page.on('dialog', (dialog) => void end().then(() => dialog.accept()));
+    await page.getByRole('button', { name: 'Stop ending' }).click();
+    await page.getByText('Not stopped').waitFor();
+    await page.close();
+    expect(await orders.get('ending')).toMatchObject({ status: 'stopped' });
+    await end();
+  });
+
   it('groups failed actors by error and retries a whole group', async () => {
     let isBankDown = true;
     const calls: string[] = [];
