@@ -113,6 +113,9 @@ test('the shop in login.ts limits a user to their own orders and events, and let
   expect(await postAs('admin:milk', '/orders/ann:1', confirmation)).toContain('"paid"');
   expect(await postAs('ann:milk', '/orders/ann:1')).toBe('Unauthorized');
   const authorization = `Basic ${btoa('ann:tea')}`;
+  // The Node.js client and the CLI send neither `Origin` nor a JSON content type.
+  const event = { type: 'add', item: 'tea' };
+  expect(await post('/orders/ann:2', event, { authorization })).toContain('"items":["tea"]');
   const crossOriginHeaders = {
     authorization,
     origin: 'http://evil.example',
