@@ -142,6 +142,18 @@ describeOnNats('NatsTransport', () => {
     expect(n1.heard).toMatchObject([{ body: { type: 'small' } }]);
   });
 
+  test('recovers when the send buffer overflows while a confirmation is pending', async () => {
+    const [n0, n1] = await Promise.all([connectEndpoint('g', 'n0'), connectEndpoint('g', 'n1')]);
+    // The first message requests a confirmation, which doesn't cover the second.
+    for (const mebibytes of [2, 9])
+      n0.wire.publish('maelstate.g.n2', 'x'.repeat(mebibytes * 2 ** 20));
+    await n0.wire.connection.flush(); // Follows the first confirmation.
+    await n0.wire.connection.flush(); // Follows the second.
+    n0.wire.send({ src: 'n0', dest: 'n1', body: { type: 'small' } });
+    for (const { wire } of [n0, n1]) await wire.connection.flush();
+    expect(n1.heard).toMatchObject([{ body: { type: 'small' } }]);
+  });
+
   test.each(['', 'a.b', 'a b', '>', '*'])('rejects the endpoint name "%s"', async (id) => {
     const { wire } = await connectEndpoint('f', 'n0');
     expect(() => wire.getSubject(id)).toThrow('Invalid name');
