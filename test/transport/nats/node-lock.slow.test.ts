@@ -75,6 +75,36 @@ describeOnNats('NodeLock', () => {
     expect(reasons.join()).toMatch(/started at the same time/);
   });
 
+  test('after a takeover, yields only to a process that took over later', async () => {
+    const subject = 'maelstate.takeover.n0';
+    const open = () => NatsTransport.connect(server.url, 'takeover', 'n0', () => {});
+    const [transport, { connection }] = await Promise.all([open(), open()]);
+    connection.subscribe(`${subject}.claim`, { max: 1 }); // never replies
+    await connection.flush();
+    const lock = new NodeLock(transport, 'n0', () => {});
+    const replacements: string[] = [];
+    lock.onReplaced = (text) => replacements.push(text);
+    const before = Date.now();
+    await lock.acquire();
+    await transport.connection.flush();
+
+    const announcements: string[] = [];
+    connection.subscribe(`${subject}.claim`, {
+      callback: (_, received) => void announcements.push(received.string()),
+    });
+    for (const competitor of [
+      `a predecessor (took over at ${before})`,
+      'a predecessor on an earlier release',
+      `a successor (took over at ${Date.now() + 1})`,
+    ])
+      connection.publish(`${subject}.claim`, `held since 0 by ${competitor}`);
+    await waitUntil(() => replacements.length > 0);
+    await transport.close();
+    await connection.drain();
+    expect(replacements).toEqual([expect.stringContaining('was replaced by a successor, because')]);
+    expect(announcements.at(-1)).toMatch(/^held since 0 by process .* \(took over at \d+\)$/);
+  });
+
   /** Starts a node that records the messages it receives. */
   function run(url: string, cluster = 'cut') {
     const received: string[] = [];
