@@ -38,6 +38,15 @@ describe('documented command output', () => {
     expect(changes.map((change) => applyDiff(change).path).length).toBeGreaterThan(10);
   });
 
+  it('the README shows the verdict of npm start', async () => {
+    const { scripts } = JSON.parse(readPage('package.json'));
+    const shown = parseCodeBlocks(readPage('README.md')).find(({ language }) => language === 'log');
+    prepareClone(join(folder, 'start'), []);
+    const { stdout } = await runShell(`${scripts.start} --simulate --seed 1`, 'start');
+    const valueCount = /\d+ values/;
+    expect(stdout.replace(valueCount, '')).toContain(shown?.text.replace(valueCount, ''));
+  }, 60_000);
+
   it.concurrent.each(some(named, 3))(
     '%s prints the documented output',
     async (name, example) => {
