@@ -39,7 +39,7 @@ test('the documented Dockerfile starts a ready service from a package tarball', 
   for (const path of [context, app]) mkdirSync(path, { recursive: true });
   const tarball = packPackage(context);
   shell(`npm init -y && npm install --prefer-offline --no-audit ${tarball} xstate@5`, context);
-  shell('npx maelstate new locks --like locks', context);
+  shell(`cp ${root}/test/examples/shop/order.ts .`, context);
 
   const page = readFileSync(join(root, 'docs/how-to/operations/deploy.md'), 'utf8');
   const dockerfile =
@@ -55,7 +55,8 @@ test('the documented Dockerfile starts a ready service from a package tarball', 
 
   const [command, ...args] = JSON.parse(adaptToHost(entry)) as [string, ...string[]];
   const env = { ...process.env, MAELSTATE_TOKEN: 'c0ffee'.repeat(4) };
-  const service = spawn(command, [...args, '--port', '0'], { cwd: app, env });
+  const flags = adaptToHost('--port 0 --data-dir /data').split(' ');
+  const service = spawn(command, [...args, ...flags], { cwd: app, env });
   try {
     const address = await new Promise<string>((resolve, reject) => {
       let stderr = '';

@@ -1,17 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { listen } from '../../src/transport/http/listen.ts';
+import { readPage } from '../support/markdown.ts';
 import { describeOnNats } from '../support/nats/nats-server.ts';
 
-const page = readFileSync(
-  join(import.meta.dirname, '../../docs/how-to/operations/deploy.md'),
-  'utf8',
-);
-
 test('the nginx example closes idle upstream connections before the server does', async () => {
+  const page = readPage('docs/how-to/operations/deploy.md');
   const upstream = /^upstream \w+ \{[^}]*\}/m.exec(page)?.[0] ?? '';
   const nginxSeconds = Number(/^ +keepalive_timeout (\d+)s;/m.exec(upstream)?.[1]);
   const server = await listen(() => new Response('ok'), { port: 0 });
@@ -23,6 +20,7 @@ test('the nginx example closes idle upstream connections before the server does'
 
 describeOnNats('the documented configuration for three NATS servers', () => {
   test('passes nats-server validation', () => {
+    const page = readPage('docs/how-to/operations/cluster.md');
     const [, config = ''] = /```\n(server_name[^`]*)```/.exec(page) ?? [];
     const directory = mkdtempSync(join(tmpdir(), 'recipe-'));
     writeFileSync(join(directory, 'server.conf'), config);
