@@ -1,5 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { findFreePort } from '../support/free-port.ts';
 import { waitUntil } from '../support/wait-until.ts';
 
@@ -42,8 +44,9 @@ export class Session {
 
   async run(command: string): Promise<CommandResult> {
     this.#port ||= await findFreePort();
-    const [, backup] = / --backup (\S+)/.exec(command) ?? [];
-    if (backup) await this.run(`npx maelstate backup --out ${backup}`);
+    const [, backup] = / --(?:backup|restore) (\S+)/.exec(command) ?? [];
+    if (backup && !existsSync(join(this.#folder, backup)))
+      await this.run(`npx maelstate backup --out ${backup}`);
     if (/^npx maelstate (run|serve)\b/.test(command)) return this.#startService(command);
     if (CLIENT.test(command)) await this.#startServiceFor(command);
     const { process, result } = this.#spawn(this.#rewrite(command));
