@@ -8,13 +8,17 @@ export const strictErrors = true;
 export default setup({
   types: { context: {} as { receipt: string }, events: {} as { type: 'checkout' } },
   actors: {
-    bill: fromPromise<string, { id: string }>(async ({ input: { id }, self }) => {
+    bill: fromPromise<string, { id: string }>(async ({ input: { id }, self, signal }) => {
       const { INVOICES = 'http://127.0.0.1:4281' } = process.env;
       const options = { address: INVOICES, totalTimeoutMs: Infinity };
       const invoices = await connect<typeof invoice>('invoice', options);
-      await invoices.send(id, { type: 'issue' }, { key: self.sessionId });
-      const { context } = await invoices.waitFor(id, 'paid');
-      return context.receipt;
+      try {
+        await invoices.send(id, { type: 'issue' }, { key: self.sessionId });
+        const { context } = await invoices.waitFor(id, 'paid', { signal });
+        return context.receipt;
+      } finally {
+        await invoices.close();
+      }
     }),
   },
 }).createMachine({
