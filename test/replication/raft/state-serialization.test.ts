@@ -7,7 +7,9 @@ import {
   serializeApplied,
 } from '../../../src/replication/raft/state/applied.ts';
 import { SnapshotChunker } from '../../../src/replication/raft/state/snapshot-chunker.ts';
+import { List } from '../../../src/replication/collections/list.ts';
 import { VersionedMap } from '../../../src/replication/collections/versioned-map.ts';
+import { defineStore } from '../../support/raft/single-node.ts';
 
 /** Returns a minimal service with the given initial state. */
 const createService = (initial: unknown) =>
@@ -49,6 +51,15 @@ describe('default state serialization', () => {
         undefinedEntries,
         [...undefinedEntries, ...many.slice(7)],
         [[1, 2]] as never,
+        [
+          ['a', 1],
+          [undefined, 2],
+          [true, 3],
+        ] as never,
+        [
+          ['a', () => 1],
+          ['b', 2],
+        ] as never,
       ]) {
         const definition = createService({ map: VersionedMap.of() });
         const state = { map: VersionedMap.of(maps), other: ['x'] };
@@ -100,5 +111,48 @@ describe('default state serialization', () => {
     expect(deserializeApplied(serializeApplied(applied, definition), definition).state).toEqual({
       bob: 3,
     });
+  });
+});
+
+describe('a snapshot', () => {
+  const define = (initial: unknown, options = {}) => defineStore(initial, () => 0, options).service;
+  const save = (initial: unknown, state: unknown) => {
+    const service = define(initial);
+    return JSON.parse(
+      JSON.stringify(serializeApplied({ ...createInitialApplied(service), state }, service)),
+    );
+  };
+  const events = List.of(['created']);
+
+  it.each([
+    ['a map', null, owners],
+    ['a map with numeric keys', undefined, counts],
+    ['a list', undefined, events],
+    ['a list', List.of(), events],
+    ['an array', List.of(), ['created']],
+  ])('restores %s where the initial state has %j', (_, initial, value) => {
+    const whole = deserializeApplied(save(initial, value), define(initial)).state;
+    const { state } = deserializeApplied(
+      save({ value: initial }, { value }),
+      define({ value: initial }),
+    );
+    for (const restored of [whole, (state as { value: unknown }).value]) {
+      expect(restored?.constructor.name).toBe(value.constructor.name);
+      expect(JSON.stringify(restored)).toBe(JSON.stringify(value));
+    }
+  });
+
+  it.each([
+    ['it comes from an earlier release', define({ events }), { collections: undefined }],
+    ['the initial state now has an array', define({ events: [] }), {}],
+    ['the service has restore', define({ events }, { restore: (json: unknown) => json }), {}],
+  ])('restores a list as an array if %s', (_, service, fields) => {
+    const snapshot = { ...save({ events }, { events }), ...fields };
+    expect(deserializeApplied(snapshot, service).state).toEqual({ events: ['created'] });
+  });
+
+  it('of a newer version asks for an upgrade, even if the state has another shape', () => {
+    const snapshot = { ...save({ a: 0 }, { a: 1 }), versions: { engine: 3, service: 2 } };
+    expect(() => deserializeApplied(snapshot, define({ b: 0 }))).toThrow('Upgrade this node');
   });
 });
