@@ -25,7 +25,7 @@ describe('the state summary', () => {
   it('equals the summary of any earlier state plus the diff', () => {
     fc.assert(
       fc.property(states, states, (before, after) => {
-        const { members: _, unchanged: __, ...summary } = summarize(after);
+        const { members: _, unchanged: __, hasMatch: ___, ...summary } = summarize(after);
         expect(addStateSummaries(summarize(before), computeStateDiff(before, after))).toEqual(
           summary,
         );
