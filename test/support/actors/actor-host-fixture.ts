@@ -3,7 +3,10 @@ import actorStore from '../../../src/service/actors/store/actors.ts';
 import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
 import { listVersionsToRegister } from '../../../src/service/actors/migration/versions/marker-version.ts';
 import { serializeMachineVersion } from '../../../src/service/actors/migration/versions/versions.ts';
-import type { SharedLimits } from '../../../src/service/actors/host/host-environment.ts';
+import type {
+  ActorSource,
+  SharedLimits,
+} from '../../../src/service/actors/host/host-environment.ts';
 import type { PromiseMetrics } from '../../../src/service/actors/host/effects/promise-metrics.ts';
 import type {
   ReplicatedActorsState,
@@ -47,6 +50,7 @@ export class ActorHostFixture {
   directory: string | undefined;
   promiseMetrics: PromiseMetrics | undefined;
   sharedLimits: SharedLimits | undefined;
+  source: ActorSource | undefined;
   /** While this is set, every write fails with it and stores nothing. */
   writeError: Error | undefined;
   /** Whether the current host's process is shutting down. A restart resets it. */
@@ -130,6 +134,7 @@ export class ActorHostFixture {
       directory: this.directory,
       promiseMetrics: this.promiseMetrics,
       sharedLimits: this.sharedLimits,
+      source: this.source,
       isShuttingDown: () => this.isShuttingDown,
       gracefulExits: {
         list: () => this.#gracefulExits,
