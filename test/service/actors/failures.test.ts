@@ -1,6 +1,11 @@
-import { expect, test } from '@jest/globals';
-import { assign, createMachine, fromPromise, setup } from 'xstate';
-import { ActorHostFixture, flushPromises } from '../../support/actors/actor-host-fixture.ts';
+import { expect, jest, test } from '@jest/globals';
+import { actorRef } from 'maelstate/client';
+import { assign, createMachine, fromPromise, sendParent, sendTo, setup } from 'xstate';
+import {
+  ActorHostFixture,
+  createDeferred,
+  flushPromises,
+} from '../../support/actors/actor-host-fixture.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 
@@ -168,4 +173,77 @@ test('actor details report the first start time and the start count of a running
     changedAt: new Date(10).toJSON(),
     running: [{ id: 'work', beganAt: new Date(5).toJSON(), times: 3 }],
   });
+});
+
+const failOnce = (): any =>
+  assign(
+    jest
+      .fn(() => ({}))
+      .mockImplementationOnce(() => {
+        throw new Error('no paper');
+      }),
+  );
+
+const credit = (delay?: number) =>
+  sendTo(actorRef('account', 'ann'), { type: 'credit' }, { delay });
+
+/** Starts an actor that invokes a child machine, and fails once, after 10 ms or on `progress`. */
+async function startFailingParent(child: object) {
+  const actions = failOnce();
+  const fixture = new ActorHostFixture(
+    createMachine({
+      invoke: { src: createMachine(child) },
+      after: { 10: { actions } },
+      on: { progress: { actions } },
+    }),
+  );
+  await fixture.start('42');
+  return fixture;
+}
+
+const listSent = ({ changes }: ActorHostFixture) => changes.flatMap(({ sent = [] }) => sent);
+
+test.each<[string, (result: Promise<void>) => object]>([
+  ['a delayed transition', () => ({ after: { 20: { actions: credit() } } })],
+  ['a delayed event', () => ({ entry: credit(20) })],
+  [
+    'a promise',
+    (result) => ({ invoke: { src: fromPromise(() => result), onDone: { actions: credit() } } }),
+  ],
+])('%s in the child of a failed actor takes effect once, after the retry', async (_, getChild) => {
+  const { promise, resolve } = createDeferred<void>();
+  const fixture = await startFailingParent(getChild(promise));
+  await fixture.pass(10);
+  resolve();
+  await fixture.pass(10);
+  expect(listSent(fixture)).toHaveLength(0);
+  await fixture.retry('42');
+  expect(listSent(fixture)).toHaveLength(1);
+});
+
+test('a promise that a failing step invokes starts once, after the retry', async () => {
+  const charge = jest.fn(async () => {});
+  const charging = {
+    entry: sendParent({ type: 'progress' }),
+    invoke: { src: fromPromise(charge) },
+  };
+  const fixture = await startFailingParent({
+    initial: 'due',
+    states: { due: { after: { 5: 'charging' } }, charging },
+  });
+  await fixture.pass(5);
+  await fixture.retry('42');
+  expect(charge).toHaveBeenCalledTimes(1);
+});
+
+test('a rejection waits for the retry if an overdue timer fails its sender', async () => {
+  const on = { 'maelstate.undelivered': { actions: assign({ isRefunded: true }) } };
+  const fixture = await startFailingParent({ entry: credit(), on });
+  const delivery = listSent(fixture)[0]!;
+  const notify = () => fixture.host.serve({ type: 'refused', id: '42', delivery, problem: 'gone' });
+  fixture.stall(10);
+  expect(await notify()).toEqual({ isOver: false });
+  await fixture.retry('42');
+  expect(await notify()).toEqual({ isOver: true });
+  expect(fixture.details('42').children).toMatchObject([{ context: { isRefunded: true } }]);
 });
