@@ -1,6 +1,14 @@
 import { expect, jest, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
-import { assign, createMachine, fromPromise, sendParent, sendTo, setup } from 'xstate';
+import {
+  assign,
+  createMachine,
+  fromCallback,
+  fromPromise,
+  sendParent,
+  sendTo,
+  setup,
+} from 'xstate';
 import {
   ActorHostFixture,
   createDeferred,
@@ -246,4 +254,31 @@ test('a rejection waits for the retry if an overdue timer fails its sender', asy
   await fixture.retry('42');
   expect(await notify()).toEqual({ isOver: true });
   expect(fixture.details('42').children).toMatchObject([{ context: { isRefunded: true } }]);
+});
+
+test.each<[string, string, (invoke: object) => object]>([
+  ['that failed', 'error', (invoke) => ({ invoke, after: { 5: { actions: failOnce() } } })],
+  [
+    'whose child failed',
+    'error',
+    (invoke) => ({
+      invoke: { src: createMachine({ invoke, after: { 5: { actions: failOnce() } } } as never) },
+    }),
+  ],
+  [
+    'that is waiting',
+    'waiting',
+    (invoke) => ({ invoke, after: { 5: { actions: assign({ fee: () => new WeakMap() }) } } }),
+  ],
+])('deleting an actor %s stops only its own callback', async (_, status, getConfig) => {
+  const cleanUp = jest.fn();
+  const fixture = new ActorHostFixture(
+    createMachine(getConfig({ src: fromCallback(() => cleanUp) })),
+  );
+  await fixture.start('42');
+  await fixture.pass(5);
+  await fixture.start('43');
+  expect(fixture.view('42').status).toBe(status);
+  expect(await fixture.end('42')).toEqual({ isGone: true });
+  expect(cleanUp).toHaveBeenCalledTimes(1);
 });
