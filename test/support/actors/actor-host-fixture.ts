@@ -9,6 +9,7 @@ import type {
 } from '../../../src/service/actors/host/host-environment.ts';
 import type { PromiseMetrics } from '../../../src/service/actors/host/effects/promise-metrics.ts';
 import type {
+  DeliveryUpdates,
   ReplicatedActorsState,
   PersistedChange,
 } from '../../../src/service/actors/stored-state.ts';
@@ -77,6 +78,10 @@ export class ActorHostFixture {
     return new Map(this.#state.actors.entries());
   }
 
+  get state(): ReplicatedActorsState {
+    return this.#state;
+  }
+
   get now(): number {
     return this.#startedAt + this.#clock.now();
   }
@@ -141,14 +146,14 @@ export class ActorHostFixture {
         store: async (ids) => (this.#gracefulExits = ids),
       },
       state: () => this.#state,
-      keep: async (change, untaken) => {
+      keep: async (change, untaken, deliveries) => {
         await this.#writeGate;
         if (this.writeError) throw this.writeError;
         if (this.#hasLostOwnership) {
           host.stop();
           throw new Error('Another node has taken over the actors');
         }
-        if (isAlive()) this.#persist(change, untaken);
+        if (isAlive()) this.#persist(change, untaken, deliveries);
         if (!isAlive()) await new Promise<never>(() => {});
       },
       clock: this.#clock,
@@ -159,12 +164,17 @@ export class ActorHostFixture {
     if (!isBusy) this.#clock.increment(0);
   }
 
-  #persist(change?: PersistedChange, untaken?: IdempotencyRecord): void {
+  #persist(
+    change?: PersistedChange,
+    untaken?: IdempotencyRecord,
+    deliveries?: DeliveryUpdates,
+  ): void {
     const command = {
       type: 'keep',
       token: 0,
       changes: change ? [change] : [],
       untaken: untaken ? [untaken] : [],
+      ...deliveries,
     };
     this.#state = actorStore.service.apply(this.#state, command).state as ReplicatedActorsState;
     if (!change) return;

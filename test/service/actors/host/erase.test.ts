@@ -3,10 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
-import { assign, setup } from 'xstate';
+import { assign, createMachine, setup } from 'xstate';
 import actorStore, { type ActorsState } from '../../../../src/service/actors/store/actors.ts';
 import { CLIENT_HEADER, NUMBER_HEADER } from '../../../../src/service/http/headers.ts';
 import { INTERVAL_MS } from '../../../../src/service/actors/store/erasure.ts';
+import { pack } from '../../../../src/service/actors/serialization.ts';
+import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import { serve } from 'maelstate/service';
 
 const { service } = actorStore;
@@ -123,3 +125,26 @@ test("an erase request removes a deleted actor's data from every file", async ()
   expect(findFilesContaining('bob@')).toContain('log');
   await guests.close();
 });
+
+test.each([
+  ['does not handle', {}, 'event'],
+  ['Cannot persist', { actions: assign({ fee: () => new WeakMap() }) }, 'event'],
+  ['not found', {}, 'PUT'],
+] as const)(
+  'the rejection "%s" is stored without the actor ID, and repeated with it',
+  async (reason, hello, createOn) => {
+    const id = 'ann@example.com';
+    const machine = createMachine({ id: 'user', on: { hello } } as never);
+    const fixture = new ActorHostFixture(machine, { createOn });
+    const from = { machine: 'user', id: 'bob', sessionId: 'x' };
+    const delivery = { id, from, key: 's.1', stream: 's', number: 1, hops: 1 };
+    const deliver = (): Promise<{ refused?: string }> =>
+      fixture.host.serve({ type: 'receive', ...delivery, packed: pack({ type: 'hello' }) });
+    const { refused } = await deliver();
+    expect(refused).toMatch(new RegExp(`${id}.*${reason}`));
+    expect(await deliver()).toMatchObject({ refused });
+    const stored = fixture.state.arrived.get('s')?.refused[1];
+    expect(stored).toContain(reason);
+    expect(stored).not.toContain(id);
+  },
+);
