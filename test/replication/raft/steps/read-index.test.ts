@@ -1,0 +1,32 @@
+import { expect, test } from '@jest/globals';
+import {
+  campaign,
+  heartbeats,
+  startElectedCluster,
+} from '../../../support/raft/elected-cluster.ts';
+
+/** Elects `n1` and writes 2, while `n0` still takes itself for the leader. */
+const depose = ['cut n0', ...campaign('n1', 'n2'), 'ask n1 write 1 2', 'settle'];
+
+test('a rejected heartbeat of an earlier term confirms no read', () => {
+  const { scenario, play } = startElectedCluster();
+  for (let count = 0; count < 5; count++) play('ask n0 write 1 1', 'settle');
+  play('pass n0 100', 'delay n0 n1', 'restart n0', 'settle', ...campaign('n0', 'n1', 'n2'));
+  expect(scenario.step('release')[0]).toContain('appended term 2, round 0, success false');
+  expect(play('settle', ...depose, 'ask n0 read 1', 'settle')).toEqual(['n1 → c1 write_ok']);
+});
+
+test('a leader ignores the round that an earlier release echoes in a rejection', () => {
+  const { scenario, play } = startElectedCluster();
+  const body = { type: 'appended', term: 1, round: 99, success: false, matchIndex: 0, received: 0 };
+  scenario.getActor('n0')?.send({ type: body.type, src: 'n1', dest: 'n0', body });
+  expect(play('settle', ...depose, 'ask n0 read 1', 'settle')).toEqual(['n1 → c1 write_ok']);
+});
+
+test('a node that lost its disk serves a read only after it rejoins the current leader', () => {
+  const { play, wipe } = startElectedCluster();
+  play('ask n0 write 1 1', 'settle', ...depose, 'cut n1', 'heal n0');
+  wipe('n2');
+  expect(play('ask n2 read 1', ...heartbeats())).toEqual([]);
+  expect(play('heal n1', ...heartbeats('n1'))).toEqual(['n2 → c1 read_ok value 2']);
+});
