@@ -11,6 +11,7 @@ import { listActors } from '../../../../src/service/actors/queries/list-actors.t
 import { logRateLimited } from '../../../../src/service/actors/host/rate-limited-log.ts';
 import type { Migrate } from '../../../../src/service/actors/machine-module.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
+import { createOrder, deploy, startWith } from '../../../support/actors/deployments.ts';
 
 const previousMachine = createMachine({
   id: 'order',
@@ -313,4 +314,14 @@ test('a context that holds a snapshot of a removed state does not stop other act
   expect(fixture.logs).toEqual(
     ['1', '2'].map((id) => expect.stringMatching(`^${id}: Actor cannot continue`)),
   );
+});
+
+test('a numeric version reaches the hook as a number, and equals its string', async () => {
+  const create = (version: unknown) => createOrder({ version, context: { seen: [] } });
+  const migrate: Migrate = ({ version, context }) => ({
+    context: { seen: [...context.seen, version] },
+  });
+  const fixture = await startWith(create(9));
+  for (const version of [10, '10']) await deploy(fixture, create(version), { migrate });
+  expect(await fixture.send('1', { type: 'any' })).toMatchObject({ context: { seen: [9] } });
 });
