@@ -25,6 +25,9 @@ export function getStateOutline(
   return state;
 }
 
+export const isHistoryState = ({ type }: StateOutline = {}): boolean =>
+  type === 'shallow' || type === 'deep';
+
 /** Returns the XState ID of the state at a path. */
 export function getOutlineStateId(machine: MachineOutline, path: readonly string[]): string {
   return getStateOutline(machine, path)?.id ?? [machine.id, ...path].join('.');
