@@ -13,10 +13,32 @@ export function indexConfigPaths(machine: AnyStateMachine): ReadonlyMap<unknown,
   return paths;
 }
 
+/** Returns the function or object at a config path, even if that isn't its first use. */
+export function resolveConfigPath(machine: AnyStateMachine, path: string): unknown {
+  const find = (value: unknown, rest: string): unknown => {
+    if (!isPart(value)) return undefined;
+    if (rest === '') return value;
+    // A name can contain dots, so several names can match.
+    return listProperties(value)
+      .filter(([name]) => rest.startsWith(`${name}.`))
+      .map(([name, child]) => find(child, rest.slice(name.length + 1)))
+      .find(isPart);
+  };
+  return find({ machine }, `${path}.`);
+}
+
+/** Returns whether a value is a function other than a built-in action, such as `assign`. */
+export const isCustomAction = (value: unknown): boolean =>
+  typeof value === 'function' && !('resolve' in value);
+
+const isPart = (value: unknown): value is object => Object(value) === value;
+
+const listProperties = (value: object) =>
+  Object.entries(isStateMachine(value) ? { ...value.config, ...value.implementations } : value);
+
 function collect(value: unknown, path: string, paths: Map<unknown, string>): typeof paths {
-  if (!value || !['function', 'object'].includes(typeof value) || paths.has(value)) return paths;
+  if (!isPart(value) || paths.has(value)) return paths;
   paths.set(value, path);
-  const properties = isStateMachine(value) ? { ...value.config, ...value.implementations } : value;
-  for (const [name, child] of Object.entries(properties)) collect(child, `${path}.${name}`, paths);
+  for (const [name, child] of listProperties(value)) collect(child, `${path}.${name}`, paths);
   return paths;
 }
