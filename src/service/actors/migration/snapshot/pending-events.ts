@@ -152,3 +152,8 @@ export function renameDeliveredEvent(
   }
   return type;
 }
+
+/** Returns the event types of an actor's delayed `raise` and `sendTo` actions. */
+export function getDelayedEventTypes({ timers }: { timers: readonly Timer[] }): string[] {
+  return timers.map(({ id, event }) => event?.type ?? id).filter((type) => !isXStateEvent(type));
+}

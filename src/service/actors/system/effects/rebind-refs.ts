@@ -1,4 +1,3 @@
-import type { AnyEventObject } from 'xstate';
 import { isObject, isPlainObject } from '../../values/properties.ts';
 import { isActor } from '../persisted-actor.ts';
 
@@ -11,10 +10,10 @@ const MAX_DEPTH = 8;
  *
  * Returns the event itself if no ref needs replacing.
  */
-export function rebindActorRefs(
-  event: AnyEventObject,
+export function rebindActorRefs<T extends object>(
+  event: T,
   findActor: (sessionId: string) => object | undefined,
-): AnyEventObject {
+): T {
   const results = new Map<object, unknown>();
   const rebind = (value: unknown, depth: number): unknown => {
     if (!isObject(value) || depth > MAX_DEPTH) return value;
@@ -34,7 +33,7 @@ export function rebindActorRefs(
     return copy ?? value;
   };
   try {
-    return rebind(event, 0) as AnyEventObject;
+    return rebind(event, 0) as T;
   } catch {
     return event; // A proxy threw. Serialization reports its path.
   }
