@@ -412,7 +412,7 @@ it('simulate() warns about a view, which it does not check', async () => {
   warn.mockRestore();
 });
 
-it("the simulator reports an invariant's error if a node has no worker to set it up", async () => {
+it("the simulator reports an invariant's error if a node has no worker", async () => {
   const view: View<any> = {
     node: ({ context }) => ({ values: context.messages }),
     invariant: (nodes) => {
