@@ -67,13 +67,7 @@ const broadcast = '-w broadcast --node-count 5 --time-limit 3 --rate 10';
 type Case = [node: string, test: string, verdict: 'valid' | 'invalid', output: RegExp];
 
 const cases: Case[] = [
-  // These nodes have bugs but pass in Maelstrom, so the harness only warns.
-  [
-    'forwards_for_ever',
-    broadcast,
-    'valid',
-    / loop .* does not fail the test\.\n *n\d sent \d+ duplicate messages to n\d within one second/,
-  ],
+  // This node has a bug but passes in Maelstrom, so the harness only warns.
   ['keeps_doubles', broadcast, 'valid', /repeated .*This alone does not fail the test\./],
   [
     'counter_key_error',
@@ -107,7 +101,7 @@ const cases: Case[] = [
   ['prints', broadcast, 'invalid', /a line that is not JSON/],
 ];
 
-it.concurrent.each(some(cases, 3))(
+it.concurrent.each(some(cases, 2))(
   '%s.py (%s) is %s, as in Maelstrom',
   async (node, test, verdict, expectedOutput) => {
     // PYTHONUNBUFFERED would hide a missing flush, which is a common beginner's bug.
@@ -117,3 +111,10 @@ it.concurrent.each(some(cases, 3))(
     expect(status).toBe(verdict === 'valid' ? 0 : 1);
   },
 );
+
+it.concurrent('forwards_for_ever.py fails challenge 3b', async () => {
+  const command = 'challenge 3b --bin ../forwards_for_ever.py --time-limit 3';
+  const { status, stdout } = await lab.run(command.split(' '), 'loop');
+  expect(stdout).toMatch(/n\d sent \d+ duplicate messages to n\d within one second/);
+  expect(status).toBe(1);
+});
