@@ -1,6 +1,16 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  closeSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, expect, it } from '@jest/globals';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../src/service/actors/actors-node.ts';
@@ -13,7 +23,7 @@ import { resolveWorkloadSettings } from '../../../src/harness/workloads/generato
 import order from '../../support/actors/order.ts';
 import fc from '../../support/fast-check.ts';
 import { readRecorded } from '../../support/histories/recorded.ts';
-import { buildSequentialHistory } from '../../support/histories/sequential-history.ts';
+import { buildSequentialHistory, type Step } from '../../support/histories/sequential-history.ts';
 import { eventToEdn } from '../../support/histories/to-edn.ts';
 import { runs } from '../../support/runs.ts';
 
@@ -39,6 +49,48 @@ it.each<[string, string, boolean | string, object]>([
   writeFileSync(join(folder, 'run.json'), JSON.stringify(saved));
   writeFileSync(join(folder, name), history);
   expect(checkHistory(join(folder, name), findWorkload('g-set'), {})['valid?']).toBe(valid);
+});
+
+function checkText(name: string, contents: string | Buffer) {
+  const file = join(folder, 'exported.edn');
+  writeFileSync(file, contents);
+  const workload = findWorkload(name);
+  return checkHistory(file, workload, resolveWorkloadSettings(workload, {}))['valid?'];
+}
+
+it.each([
+  ['broadcast', 'broadcast'],
+  ['g-set', 'add'],
+])('a %s read of null is an empty read', (name, f) => {
+  const add: Step = [f, 0, 'ok'];
+  const empty: Step = ['read', null, 'ok', null];
+  const full: Step = ['read', null, 'ok', [0]];
+  const check = (...steps: Step[]) =>
+    checkText(
+      name,
+      buildSequentialHistory(steps)
+        .map((event) => eventToEdn(event))
+        .join('\n'),
+    );
+  expect([check(empty, add, full), check(add, full, empty)]).toEqual([true, false]);
+});
+
+it.each([
+  ['a line break', '\n'],
+  ['an empty list', '[]'],
+  ['an empty archive', gzipSync('')],
+])('%s is an unknown history', (_, contents) => {
+  expect(checkText('lin-kv', contents)).toBe('unknown');
+});
+
+it('a pipe is rejected as a history', () => {
+  const pipe = join(folder, 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  // With invalid UTF-8 waiting, an attempt to read fails instead of blocking.
+  const writer = openSync(pipe, 'r+');
+  writeFileSync(writer, Buffer.alloc(8, 0x80));
+  expect(() => checkHistory(pipe, findWorkload('echo'), {})).toThrow('is a pipe');
+  closeSync(writer);
 });
 
 const names = builtInWorkloads.map(({ name }) => name);
