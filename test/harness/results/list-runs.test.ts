@@ -3,13 +3,14 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   readlinkSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals';
 import { listRuns, pruneRuns } from '../../../src/harness/results/list-runs.ts';
 import { RunWriter } from '../../../src/harness/results/run-writer.ts';
 import { openRun } from '../../../src/harness/results/saved-run.ts';
@@ -53,7 +54,36 @@ describe('pruneRuns', () => {
     expect(folders.map((folder) => existsSync(folder))).toEqual([false, true, true, true]);
     expect(existsSync(join(root, 'echo/notes'))).toBe(true);
   });
+
+  it("deletes a damaged run, but doesn't delete or count another program's directories", () => {
+    const foreign = [1, 4].map((day) => join(root, 'snapshots', getRunName(day)));
+    for (const folder of foreign) mkdirSync(folder, { recursive: true });
+    writeFileSync(join(addRun('echo', 2), 'run.json'), '');
+    addRun('echo', 3);
+    expect(pruneRuns(root, 1).map(({ name }) => name)).toEqual([getRunName(2)]);
+    expect(foreign.every(existsSync)).toBe(true);
+  });
 });
+
+it.each(['current', 'latest', 'broadcast/latest', 'latest/notes'])(
+  'RunWriter warns instead of replacing the file %s with a link',
+  async (name) => {
+    const file = join(root, name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, 'order 7');
+    const options = completeOptions({ workload: 'broadcast', nodeCount: 1, timeLimit: 1, seed: 1 });
+    const outcome = await runSimulation({ options, program: createMachineProgram() });
+    const run = { options, isSimulated: true, node: { bin: 'node', args: [] } };
+    const writer = new RunWriter(root, run, () => 'test');
+    const warnings: unknown[] = [];
+    const spy = jest
+      .spyOn(process.stderr, 'write')
+      .mockImplementation((text) => warnings.push(text) > 0);
+    await writer.end(outcome, { 'valid?': true, reason: null }).finally(() => spy.mockRestore());
+    expect(readFileSync(file, 'utf8')).toBe('order 7');
+    expect(warnings).toEqual([expect.stringContaining('Cannot link')]);
+  },
+);
 
 function addMaelstromRun(path: string, files = ['jepsen.log', 'results.edn']): string {
   const folder = join(root, path);
