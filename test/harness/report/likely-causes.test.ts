@@ -5,7 +5,7 @@ import {
 } from '../../../src/harness/cluster/hosts/logged-errors.ts';
 import { Suspicion } from '../../../src/harness/checkers/finding.ts';
 import { TestChecker } from '../../../src/harness/checkers/test-checker.ts';
-import { addLikelyCauses } from '../../../src/harness/report/likely-causes.ts';
+import { addLikelyCauses, removeLikelyCauses } from '../../../src/harness/report/likely-causes.ts';
 import { buildFindingRows } from '../../../src/harness/results/summary/describe-findings.ts';
 
 it('addLikelyCauses names the node that logged an error even if no client uses that node', () => {
@@ -34,4 +34,18 @@ it.each([
     { node: 'n0', text: '', before: 0, error: { what, where: [] } },
   ]);
   expect(findings.map(({ type }) => type)).toEqual(order);
+});
+
+it.each(['lost update', 'error'])('a custom finding of type %j survives each diagnosis', (type) => {
+  const own = new Suspicion(type, 'Deposits are missing.');
+  own.add({ value: 7 });
+  const results = new TestChecker({ conclude: () => ({ findings: [own] }) }).conclude();
+  const diagnosed = addLikelyCauses(results, [
+    { node: 'n0', text: '', before: 0, error: { what: 'KeyError: 7', where: [] } },
+  ]);
+  expect(diagnosed.findings.map(({ problem }) => problem)).toEqual([
+    'Nodes logged an error.',
+    own.problem,
+  ]);
+  expect(removeLikelyCauses(diagnosed, true).findings).toEqual([own]);
 });
