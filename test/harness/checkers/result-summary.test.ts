@@ -104,6 +104,28 @@ describe('summarizeResults', () => {
     ).toMatch(/^Message \d+ of log \d+ was acknowledged at offset 100(\d) but polled at \1$/);
   });
 
+  it("doesn't deny a wrong read that Maelstrom accepts", () => {
+    const history = buildSequentialHistory([
+      ['write', [0, 1], 'ok'],
+      ['read', [0, null], 'ok'],
+    ]);
+    expect(summarizeResults(checkWorkloadHistory('lin-kv', history), 'maelstrom').text).toBe(
+      "The history of 2 operations is linearizable by Maelstrom's rules",
+    );
+  });
+
+  it("doesn't deny a backward poll that Maelstrom accepts", () => {
+    const history = buildSequentialHistory([
+      ['send', [['send', 'k', 1]], 'ok', [['send', 'k', [0, 1]]]],
+      ['poll', [['poll']], 'ok', [['poll', { k: [[0, 1]] }]]],
+      ['poll', [['poll']], 'ok', [['poll', { k: [] }]]],
+      ['poll', [['poll']], 'ok', [['poll', { k: [[0, 1]] }]]],
+    ]);
+    expect(summarizeResults(checkWorkloadHistory('kafka', history), 'maelstrom').text).toBe(
+      "1 acknowledged message checked by Maelstrom's rules",
+    );
+  });
+
   it('reports an unknown verdict for a counter with no adds', () => {
     const reads = readRecorded('g-counter', 'sound').filter(({ f }) => f === 'read');
     const results = checkWorkloadHistory(

@@ -82,7 +82,7 @@ export class KafkaChecker implements Checker {
             'its checker stops when a poll returns a message that was never sent.',
           )
         : suspicions,
-      success: describeSuccess(operations),
+      success: describeSuccess(operations, anomalies.length > 0),
       figures: {
         'bad-error-types': invalidTypes.toSorted(),
       },
@@ -100,7 +100,7 @@ export class KafkaChecker implements Checker {
  * Formats the success message. It counts only acknowledged messages, because the others are allowed
  * to be lost.
  */
-function describeSuccess(operations: readonly KafkaOperation[]): string {
+function describeSuccess(operations: readonly KafkaOperation[], hasAnomalies: boolean): string {
   const sends = operations.filter(({ f }) => f === 'send');
   const acknowledgedCount = sends.filter(({ type }) => type === 'ok').length;
   const unacknowledgedCount = sends.length - acknowledgedCount;
@@ -108,7 +108,8 @@ function describeSuccess(operations: readonly KafkaOperation[]): string {
     unacknowledgedCount > 0
       ? `; ${unacknowledgedCount} ${unacknowledgedCount === 1 ? 'other was' : 'others were'} not acknowledged`
       : '';
-  return `${formatCountedNoun(acknowledgedCount, 'acknowledged message')} checked, with none lost or reordered${others}`;
+  const claim = hasAnomalies ? " by Maelstrom's rules" : ', with none lost or reordered';
+  return `${formatCountedNoun(acknowledgedCount, 'acknowledged message')} checked${claim}${others}`;
 }
 
 /**
