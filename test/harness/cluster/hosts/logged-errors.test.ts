@@ -1,5 +1,8 @@
 import { expect, it } from '@jest/globals';
-import { parseLoggedErrors } from '../../../../src/harness/cluster/hosts/logged-errors.ts';
+import {
+  isRoutineError,
+  parseLoggedErrors,
+} from '../../../../src/harness/cluster/hosts/logged-errors.ts';
 
 const python = `no answer to {}
 Task exception was never retrieved
@@ -137,4 +140,15 @@ it('parseLoggedErrors finds the first error at any position in a long log', () =
     expect(parseLoggedErrors(log)[0]).toEqual(error);
   }
   expect(parseLoggedErrors(noise)).toEqual([]);
+});
+
+it.each([
+  ['ReferenceError: timeoutMs is not defined', false],
+  ["TypeError: Cannot read properties of undefined (reading 'timeout')", false],
+  ["NameError: name 'TIMEOUT' is not defined", false],
+  ["KeyError: 'timeout'", false],
+  ["KeyError: 'key does not exist'", true],
+  ['TimeoutError: no reply from n1', true],
+])('isRoutineError(%j) is %s', (message, isRoutine) => {
+  expect(isRoutineError(message)).toBe(isRoutine);
 });
