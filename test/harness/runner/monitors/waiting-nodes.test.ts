@@ -181,7 +181,7 @@ const cases: [what: string, manner: NodeVariant, ...says: RegExp[]][] = [
     { faults: partition(12) },
     unserved,
     requestPattern,
-    /was lost \(n\d → n\d was partitioned\)\. Check that n\d times out or retries/,
+    /was lost \(n\d → n\d was partitioned\)\. Check that n\d times out or retries, and that it answers the client/,
   ],
   [
     'do not handle the request type',
