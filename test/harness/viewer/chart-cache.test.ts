@@ -12,3 +12,8 @@ it('ChartCache draws a machine without states, also after many promise actors', 
   });
   expect(chart).toMatchObject({ layout: expect.anything() });
 });
+
+it('ChartCache gives no chart to an actor whose definition is null', () => {
+  const record = { type: '@xstate.actor', definition: null };
+  expect(new ChartCache(() => {}).toView(record as never)).toMatchObject({ chart: null });
+});
