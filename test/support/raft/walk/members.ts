@@ -1,0 +1,62 @@
+import type { WalkNode } from './walk-node.ts';
+
+/* These functions look inside the nodes to decide which faults the cluster must tolerate now. */
+
+type Nodes = readonly WalkNode[];
+
+/** Returns the leader of the latest term, once it has applied an entry of that term. */
+export function findLeader(nodes: Nodes): WalkNode | undefined {
+  const voters = nodes.filter(({ state }) => state.persistent.membership.status === 'member');
+  const term = Math.max(...voters.map(({ state }) => state.persistent.currentTerm));
+  return voters.find(({ state }) => state.leaderState && state.applied.term === term);
+}
+
+export function getMembers(nodes: Nodes): WalkNode[] {
+  const members = findLeader(nodes)?.state.applied.members;
+  return nodes.filter(({ id }) => members?.includes(id));
+}
+
+/** Returns whether a node and the leader agree that the node votes. */
+export function isVoter(nodes: Nodes, { id, state }: WalkNode): boolean {
+  const { epoch, status } = state.persistent.membership;
+  const applied = findLeader(nodes)?.state.applied;
+  if (!applied?.members?.includes(id)) return false;
+  return status === 'member' && (applied.epochs[id] ?? epoch) === epoch;
+}
+
+/** Returns whether there is a leader, and no membership change is requested or under way. */
+function hasFixedMembers(nodes: Nodes): boolean {
+  const leader = findLeader(nodes)?.state;
+  if (!leader?.applied.members || leader.applied.wanted) return false;
+  const entries = leader.persistent.log.from(leader.applied.index + 1);
+  const requests = nodes.flatMap(({ state }) => [...state.commands.from()].map(([, item]) => item));
+  return ![...entries, ...requests].some(
+    (item) => 'members' in item || ('command' in item && item.command.type.startsWith('members.')),
+  );
+}
+
+export function isStable(nodes: Nodes): boolean {
+  const isReady = (node: WalkNode) => isVoter(nodes, node) && node.status.isReady;
+  return getMembers(nodes).every(isReady) && hasFixedMembers(nodes);
+}
+
+/** One member at a time can be without its data, and not while the members change. */
+export function canLoseData(nodes: Nodes, node: WalkNode): boolean {
+  const others = getMembers(nodes).filter((member) => member !== node);
+  return (
+    others.length > 1 && others.every((other) => isVoter(nodes, other)) && hasFixedMembers(nodes)
+  );
+}
+
+/** A minority can stop once every member votes, even if only its peers know of its promotion. */
+export function canLoseMinority(nodes: Nodes): boolean {
+  const members = getMembers(nodes);
+  const isPromoted = ({ id, state }: WalkNode) =>
+    members.every(
+      (peer) =>
+        peer.id === id || peer.state.applied.epochs[id] === state.persistent.membership.epoch,
+    );
+  return (
+    hasFixedMembers(nodes) && members.every((node) => isVoter(nodes, node) || isPromoted(node))
+  );
+}
