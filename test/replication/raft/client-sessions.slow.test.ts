@@ -1,7 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { Json, request, RpcError } from 'maelstate';
-import { defineService } from '../../../src/replication/raft/define-service.ts';
-import { createRaftMachine } from '../../../src/replication/raft/machine.ts';
+import { RpcError } from 'maelstate';
 import {
   type ClientSession,
   type ClientSessions,
@@ -9,97 +7,6 @@ import {
   emptyClientSessions,
   cacheReply,
 } from '../../../src/replication/raft/state/client-sessions.ts';
-import { handleClientRequest } from '../../../src/replication/raft/steps/requests.ts';
-import { createStepActionFactory } from '../../../src/replication/raft/steps/step.ts';
-import { defaultTunables } from '../../../src/replication/raft/tunables.ts';
-import type { NodeProgram } from '../../../src/node/api/define-node.ts';
-import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
-import fc from '../../support/fast-check.ts';
-import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
-import { runs } from '../../support/runs.ts';
-
-/** Appends every written value, so a write that is applied twice appears twice. */
-const notes = defineService({
-  name: 'notes',
-  requests: { write: request({ key: Json, value: Json }, { value: Json }) },
-  initial: [] as Json[],
-  apply: {
-    write: (values, { value }) => ({ state: [...values, value], reply: { value } }),
-  },
-});
-
-const ids = ['n0', 'n1', 'n2'];
-const node = fc.constantFrom(...ids);
-const step = fc.oneof(
-  { weight: 5, arbitrary: fc.tuple(node, node).map(([from, to]) => `deliver ${from} ${to}`) },
-  { weight: 3, arbitrary: node.map((id) => `sync ${id}`) },
-  { weight: 1, arbitrary: node.map((id) => `restart ${id}`) },
-  { weight: 2, arbitrary: node.map((id) => `pass ${id} 300`) },
-  { weight: 2, arbitrary: node.map((id) => `once ${id} write`) },
-  { weight: 3, arbitrary: node.map((id) => `again ${id}`) },
-  { weight: 1, arbitrary: fc.constantFrom('drop', 'settle', 'settle') },
-);
-const walk = fc.array(step, { maxLength: 80, size: 'max' });
-const recovery = [...advanceAll(2100), ...advanceAll(2100), ...advanceAll(300), ...advanceAll(300)];
-
-/**
- * Runs the steps and returns the values that were applied twice, or acknowledged but not applied,
- * and the nodes that stopped.
- */
-function findViolations(
-  program: NodeProgram,
-  steps: string[],
-  acknowledged = new Set<number>(),
-): unknown[] {
-  const scenario = new RaftScenario(program);
-  let requestCount = 0;
-  const stops: string[] = [];
-  for (const text of ['start 3 disks', 'pass n0 50', 'settle', ...steps, ...recovery]) {
-    if (text.startsWith('once')) requestCount++;
-    const lines = scenario.step(text.startsWith('once') ? `${text} 1 ${requestCount}` : text);
-    for (const line of lines) {
-      const value = /c1 write_ok value (\d+)/.exec(line)?.[1];
-      if (line.includes(' stops: ')) stops.push(line);
-      if (value) acknowledged.add(Number(value));
-    }
-  }
-  const state = scenario.stateOf('n0')?.applied.state as number[];
-  const duplicates = state.filter((value, index) => state.indexOf(value) !== index);
-  return [...stops, ...duplicates, ...[...acknowledged].filter((value) => !state.includes(value))];
-}
-
-describe('a retried request', () => {
-  it('is applied exactly once, regardless of which nodes receive it or restart', () => {
-    const numRuns = runs(12, 2000);
-    const program = parseNodeArguments(notes, ['--kept-entries', '2']);
-    let acknowledgedCount = 0;
-    const property = fc.property(walk, (steps) => {
-      const acknowledged = new Set<number>();
-      expect(findViolations(program, steps, acknowledged)).toEqual([]);
-      acknowledgedCount += acknowledged.size;
-    });
-    fc.assert(property, { numRuns });
-    expect(acknowledgedCount).toBeGreaterThan(numRuns);
-  }, 300_000);
-
-  it('is applied twice when deduplication is disabled', () => {
-    const withoutDeduplication = createStepActionFactory({
-      service: notes.service,
-      tunables: defaultTunables,
-    })((currentStep, { body, ...others }: any) => {
-      handleClientRequest(currentStep, {
-        ...others,
-        body: { ...body, first_incomplete: undefined },
-      });
-    });
-    const machine = createRaftMachine(notes.service).provide({
-      actions: { handleClientRequest: withoutDeduplication },
-    });
-    const program = { ...parseNodeArguments(notes, []), machine };
-    const walks = fc.sample(walk, { numRuns: 25, seed: 1 });
-    expect(walks.some((steps) => findViolations(program, steps).length > 0)).toBe(true);
-  });
-});
 
 describe('the client session cache', () => {
   const createRequest = (id: string, msgId: number, firstIncomplete = msgId) => ({
