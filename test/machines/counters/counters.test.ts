@@ -60,9 +60,9 @@ describe('a counter', () => {
       actor.send({ type: 'add', src: 'c1', dest: 'n0', body });
       if (upTo % 1000 === 0) actor.send({ type: 'disk.synced', upTo });
     }
-    const { log } = actor.getSnapshot().context;
-    expect(log.since({})).toEqual([{ origin: 'n0:1', upTo: count, values: [2 * count] }]);
-    expect(snapshots).toEqual([[expect.objectContaining({ origin: 'n0:1' })]]);
+    const { log, origin } = actor.getSnapshot().context;
+    expect(log.since({})).toEqual([{ origin, upTo: count, values: [2 * count] }]);
+    expect(snapshots).toEqual([[expect.objectContaining({ origin })]]);
     actor.stop();
   });
 });
