@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { RpcError, update } from 'maelstate';
+import { RpcError, update, type UpdateInput } from 'maelstate';
 import { createActor, fromPromise, toPromise } from 'xstate';
 
 const notFoundError = new RpcError('key-does-not-exist', 'no such key');
@@ -15,15 +15,15 @@ const addOne = {
  * Increments a counter in a fake `seq-kv` service. Each entry in `responses` is the value or error
  * for one request.
  */
-async function add(responses: unknown[]) {
+async function add(responses: unknown[], input: UpdateInput = addOne) {
   const requests: object[] = [];
-  const rpc = fromPromise<unknown, { body: object }>(async ({ input }) => {
-    requests.push(input.body);
+  const rpc = fromPromise<unknown, { body: object }>(async ({ input: { body } }) => {
+    requests.push(body);
     const response = responses.shift();
     if (response instanceof RpcError) throw response;
     return { value: response };
   });
-  const actor = createActor(update.provide({ actors: { rpc: rpc as never } }), { input: addOne });
+  const actor = createActor(update.provide({ actors: { rpc: rpc as never } }), { input });
   actor.subscribe({ error: () => {} });
   const output = await toPromise(actor.start()).catch((error: unknown) => error);
   return { output, asked: requests };
@@ -34,6 +34,15 @@ describe('update', () => {
     const { output, asked: requests } = await add([4, undefined]);
     expect(output).toBe(5);
     expect(requests).toMatchObject([{ type: 'read' }, { type: 'cas', from: 4, to: 5 }]);
+  });
+
+  it('compares with the value that it read when `change` modifies its argument', async () => {
+    const { asked: requests } = await add([{ ids: [1] }, conflictError, { ids: [1, 2] }], {
+      ...addOne,
+      change: (value: any) => (value.ids.push(9), value),
+    });
+    expect(requests[1]).toMatchObject({ from: { ids: [1] }, to: { ids: [1, 9] } });
+    expect(requests[3]).toMatchObject({ from: { ids: [1, 2] }, to: { ids: [1, 2, 9] } });
   });
 
   it('creates a key that does not exist', async () => {
