@@ -28,6 +28,7 @@ describe("a node's command line", () => {
   afterEach(() => {
     stderrWrite.mockClear();
     delete process.env.MY_NODE_BATCH_SIZE;
+    delete process.env.MY_NODE_VERBOSE;
   });
 
   it.each(['noRetry', 'maxRTT'])('passes the option %s under its own name', (key) => {
@@ -63,6 +64,19 @@ describe("a node's command line", () => {
     });
     parseNodeArguments(definition, ['--batch-size', '4']);
     expect(receivedOptions).toMatchObject({ batchSize: 4 });
+  });
+
+  it.each([
+    [['false', '0', 'No', ' OFF '], [], false],
+    [['true', '1', 'enabled', ''], [], true],
+    [['false'], ['--verbose'], true],
+  ])('reads the Boolean variables %j with the flags %j as %s', (values, args, verbose) => {
+    for (const value of values) {
+      process.env.MY_NODE_VERBOSE = value;
+      const { optionVariables } = parseNodeArguments(definition, args);
+      expect(receivedOptions).toMatchObject({ verbose });
+      expect(optionVariables).toEqual(args.length > 0 ? [] : ['MY_NODE_VERBOSE']);
+    }
   });
 
   it.each([
