@@ -22,3 +22,10 @@ it.each([
 ])('parseStep and formatStep round-trip "%s"', (line) => {
   expect(formatStep(parseStep(line))).toBe(line);
 });
+
+it.each([
+  ['restart n0 init-only empty', { isEmpty: true, isInitOnly: true }],
+  ['start 3 new-clients line', { topology: 'line', hasNewClients: true }],
+])('parseStep accepts the order of the words in "%s"', (line, step) => {
+  expect(parseStep(line)).toMatchObject(step);
+});
