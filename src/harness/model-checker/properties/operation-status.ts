@@ -26,6 +26,8 @@ export type OperationStatus = null | {
   /** Whether the target node was killed while a reply was pending, so that it may never reply. */
   isCutOff?: boolean;
   end?: Completion;
+  /** The replies behind a result that JSON can't represent, such as a `Set`. They identify it. */
+  replies?: readonly Body[];
 };
 
 /**
