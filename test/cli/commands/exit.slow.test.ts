@@ -1,6 +1,8 @@
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
+import { createEchoSource } from '../../support/nodes/echo-source.ts';
 import { createLab } from '../../support/processes/lab-process.ts';
 
 const lab = createLab();
@@ -30,3 +32,38 @@ it("maelstate waits for a module's delayed write", async () => {
   expect(stderr).toContain('flushed');
   expect(stderr).toContain('finished, but waiting');
 });
+
+const oneNode = '-w echo --bin node.ts --node-count 1';
+
+it.each([
+  ['test --simulate', 1],
+  ['verify', 1],
+  ['explore --runs 20 --jobs 1', 254],
+])('maelstate %s fails if the node calls process.exit(0)', async (command, status) => {
+  writeFileSync(join(lab.folder, 'node.ts'), createEchoSource('process.exit(0)'));
+  expect(await lab.run(`${command} ${oneNode}`.split(' '))).toMatchObject({
+    status,
+    stderr: expect.stringContaining('process.exit()'),
+  });
+});
+
+it('maelstate keeps the exit code of a failure if the module calls process.exit(0) later', async () => {
+  const listener = "process.once('beforeExit', () => process.exit(0));";
+  writeFileSync(join(lab.folder, 'node.ts'), createEchoSource('0') + listener);
+  expect((await lab.run(`test --simulate --time-limit 1 ${oneNode}`.split(' '))).status).toBe(1);
+});
+
+it.each([
+  ['its node', 'process.exit(0)', 1],
+  ['the script itself', '0', 0],
+])(
+  'a test script in which %s calls process.exit(0) has the right exit code',
+  (_, entry, status) => {
+    const script = `import { defineProtocol } from 'maelstate';
+    import { startNode } from 'maelstate/testing';
+    import { setup } from 'xstate';
+    await startNode(setup({ schemas: defineProtocol({}) }).createMachine({ entry: () => ${entry} })).pass(1);
+    process.exit(0);`;
+    expect(spawnSync(process.execPath, ['--input-type=module', '-e', script]).status).toBe(status);
+  },
+);
