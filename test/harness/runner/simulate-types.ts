@@ -9,3 +9,7 @@ void simulate({ node: new URL('file:///echo.ts'), workload: 'echo' });
 
 // @ts-expect-error A path must be a URL.
 void simulate({ node: 'echo.ts', workload: 'echo' });
+
+// A mock of the module can replace the function.
+export const moduleMock: Partial<typeof import('maelstate/testing')> = {};
+moduleMock.simulate = simulate;
