@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
@@ -128,3 +128,55 @@ it.each(['out', 'lib', 'lib/setup.ts'])(
     expect(await end).toMatchObject({ status: 0 });
   },
 );
+
+it('maelstate test --watch reloads a workload and its settings when one of its imports changes', async () => {
+  writeNode('workload');
+  const limit = join(lab.folder, 'limit.ts');
+  writeFileSync(limit, 'export default 1000;');
+  writeFileSync(
+    join(lab.folder, 'workload/own.mjs'),
+    `import { defineWorkload, oneRequest, replyOf, Suspicion, Type } from 'maelstate/workload';
+    import limit from '../limit.ts';
+    export default defineWorkload({
+      name: 'own',
+      settings: { limit: Type.Integer({ default: limit }) },
+      replies: { echo: replyOf('echo_ok', { echo: Type.Integer() }) },
+      operations: { echo: {} },
+      createSession: () => oneRequest(() => ({ type: 'echo', echo: 1 }), () => null),
+      createSource: () => ({ next: () => ({ f: 'echo', value: null }) }),
+      createChecker(settings) {
+        const finding = new Suspicion('limit', 'The limit is 0.');
+        if (settings.limit === 0) finding.add({ value: 0 });
+        return { conclude: () => ({ findings: [finding] }) };
+      },
+    });`,
+  );
+  const { child, end } = lab.start([...command.with(2, './own.mjs'), '--simulate'], 'workload');
+  let text = '';
+  child.stdout?.on('data', (chunk) => (text += chunk));
+  await eventually(async () => expect(text).toMatch(/^VALID /));
+  writeFileSync(limit, 'export default 0;');
+  await eventually(async () => expect(text).toMatch(/\nINVALID /));
+  child.kill('SIGINT');
+  await end;
+});
+
+it('maelstate test --watch runs --test-count tests, and warns of instant services', async () => {
+  const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
+  const args = `test -w g-counter --bin ${counter} --simulate --time-limit 1 --test-count 2 --watch`;
+  const { child, end } = lab.start(args.split(' '), 'count');
+  await once(child.stdout!, 'data');
+  child.kill('SIGINT');
+  expect((await end).stdout).toMatch(/^VALID [^]* --latency 5/);
+  const runs = readdirSync(join(lab.folder, 'count/store/g-counter'));
+  expect(runs.filter((name) => name !== 'latest')).toHaveLength(2);
+});
+
+it('maelstate test --watch exits on Ctrl-C during a simulation', async () => {
+  writeNode('interrupted');
+  const args = [...command.with(8, '600'), '--simulate', '--speed', '1', '--rate', '500'];
+  const { child, end } = lab.start(args, 'interrupted');
+  await lab.untilUnderWay('interrupted');
+  child.kill('SIGINT');
+  expect(await end).toMatchObject({ status: 0 });
+});
