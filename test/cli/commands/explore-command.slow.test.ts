@@ -1,6 +1,7 @@
-import { readFileSync, realpathSync } from 'node:fs';
+import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from '@jest/globals';
+import { createEchoSource } from '../../support/nodes/echo-source.ts';
 import { createLab, type LabRun } from '../../support/processes/lab-process.ts';
 
 const lab = createLab();
@@ -71,4 +72,29 @@ it('explore --fail-fast skips the remaining runs and shrinks the first failure',
   expect(stdout).toMatch(/stopped {2}99\d\d runs skipped/);
   expect(stdout).toMatch(/shrunk {2}to 1 fault/);
   expect(status).toBe(1);
+});
+
+it('explore keeps an earlier summary if it ends without a result', async () => {
+  writeFileSync(join(lab.folder, 'exit.ts'), createEchoSource('process.exit(1)'));
+  writeFileSync(join(lab.folder, 'summary.json'), 'earlier');
+  const { status } = await lab.run(
+    'explore -w echo --bin exit.ts --runs 1 --out summary.json'.split(' '),
+  );
+  expect([status, readFileSync(join(lab.folder, 'summary.json'), 'utf8')]).toEqual([
+    254,
+    'earlier',
+  ]);
+});
+
+it('explore suggests latency only if the services replied instantly', async () => {
+  const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
+  const { stdout } = await lab.run(
+    `explore -w g-counter --bin ${counter} --time-limit 1 --runs 2`.split(' '),
+  );
+  const command = /add\s+latency:\s+(.*)/.exec(stdout)?.[1] ?? '';
+  expect(command).toMatch(/ explore .*--latency 5/);
+  expect(await lab.runShell(command)).toMatchObject({
+    status: 0,
+    stdout: expect.not.stringContaining('instantly'),
+  });
 });
