@@ -9,7 +9,7 @@ import { waitUntil } from '../../../support/wait-until.ts';
 
 const buyer = createMachine({
   id: 'buyer',
-  entry: sendTo(() => ({ machine: 'cart', id: 'main' }) as never, { type: 'add', item: 'tea' }),
+  entry: sendTo(() => ({ machine: 'cart', id: 'main' }) as any, { type: 'add', item: 'tea' }),
 });
 const log = () => {};
 const onDisk = () => ({ log, dataDir: mkdtempSync(join(tmpdir(), 'groups-')) });
