@@ -237,7 +237,7 @@ export async function runXState(
 }
 
 /** A transition to the empty history state of a parallel state can leave XState in a configuration that SCXML forbids. */
-function hasInvalidStates(snapshot: unknown): boolean {
+export function hasInvalidStates(snapshot: unknown): boolean {
   const active = getActiveStateNodes(snapshot);
   return active.some((node) => {
     const regions = Object.values(node.states).filter(({ type }) => type !== 'history');
