@@ -7,9 +7,10 @@ import { createMachine, sendTo } from 'xstate';
 import cart from '../../../support/actors/cart.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 
+const addTea = { type: 'add', item: 'tea' };
 const buyer = createMachine({
   id: 'buyer',
-  entry: sendTo(() => ({ machine: 'cart', id: 'main' }) as any, { type: 'add', item: 'tea' }),
+  entry: sendTo(() => ({ machine: 'cart', id: 'main' }) as any, addTea),
 });
 const log = () => {};
 const onDisk = () => ({ log, dataDir: mkdtempSync(join(tmpdir(), 'groups-')) });
