@@ -3,6 +3,7 @@ import { quote } from '../../../node/wire/quote.ts';
 import {
   type HarnessClock,
   type Nanoseconds,
+  NANOSECONDS_PER_MS,
   NANOSECONDS_PER_SECOND,
 } from '../../cluster/time/clock.ts';
 import type { Fault } from '../../faults/fault.ts';
@@ -58,13 +59,18 @@ export class RunMonitor {
   constructor(context: MonitorContext) {
     const { clock, options, getCpuTimeMs } = context;
     this.#context = context;
-    this.#loops = new LoopGuard(clock);
+    const getNode = (process: number) => getNodeForProcess(process, options);
+    const replyTimeoutMs =
+      resolveTestWorkload(options).patienceMs?.(options.latency) ?? REPLY_TIMEOUT_MS;
+    this.#loops = new LoopGuard(clock, (process) => {
+      const requestedAt = clock.now() - replyTimeoutMs * NANOSECONDS_PER_MS;
+      return this.#getFaultImpact(getNode(process), requestedAt) === 'own';
+    });
     this.#unresponsiveNodes = new UnresponsiveNodeDetector({
       clock,
       nodeIds: getTestNodeIds(options),
-      getNode: (process) => getNodeForProcess(process, options),
-      replyTimeoutMs:
-        resolveTestWorkload(options).patienceMs?.(options.latency) ?? REPLY_TIMEOUT_MS,
+      getNode,
+      replyTimeoutMs,
       getFaultImpact: this.#getFaultImpact,
       getCpuTimeMs,
       causeOfMessageLoss: (parcel, sentAt) =>
