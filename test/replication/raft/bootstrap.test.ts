@@ -51,7 +51,8 @@ it('a restarted node uses the stored members and ignores a different node list',
 
 it('a cluster elects a leader after a node that failed during bootstrap returns', () => {
   const scenario = new RaftScenario(createLinKvProgram());
-  const partialHandshake = ['deliver n1 n0', 'deliver n2 n0', 'deliver n0 n1', 'drop'];
+  const toN0 = ['deliver n1 n0', 'deliver n2 n0'];
+  const partialHandshake = [...toN0, 'deliver n0 n1', 'deliver n0 n2', ...toN0, 'drop'];
   play(scenario, [
     'launch 3',
     'drop',
@@ -69,6 +70,16 @@ it('a cluster elects a leader after a node that failed during bootstrap returns'
   const partialRejoin = ['heal n2', 'restart n2', 'deliver n2 n0', 'deliver n0 n2', 'drop'];
   play(scenario, [...partialRejoin, ...advanceAll(200), ...advanceAll(100), ...advanceAll(100)]);
   expect(nodes.map((id) => getStatus(scenario, id)?.leader)).toEqual(['n0', 'n0', 'n0']);
+});
+
+it('a wiped node does not become a voter through messages from before the bootstrap', () => {
+  const scenario = new RaftScenario(createLinKvProgram());
+  play(scenario, ['launch 3 disks', 'drop', ...restartAll.toReversed(), 'sync n0', 'sync n1']);
+  play(scenario, ['delay n0 n2', 'delay n1 n2', ...advanceAll(200), ...advanceAll(100)]);
+  expect(getStatus(scenario, 'n2')?.leader).toBe('n0');
+  scenario.restore('n2');
+  play(scenario, ['restart n2', 'release']);
+  expect(getStatus(scenario, 'n2')?.role).toBe('joining');
 });
 
 it('a node derives the initial members from the peer epochs that an earlier release stored', () => {
