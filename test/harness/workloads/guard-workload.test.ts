@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals';
+import { describe, expect, it, jest } from '@jest/globals';
 import { play, simulate, verify } from 'maelstate/testing';
 import {
   defineWorkload,
@@ -50,9 +50,21 @@ function createWorkload(visit: <T>(place: string, result: T) => T) {
 
 const schedule = [{ kind: 'kill' as const, nodes: ['n0'], from: 0.2, to: 0.4 }];
 
+/** The check of the final operations follows the verdict, so it reports an error as a warning. */
+async function verifyOrThrow(workload: ReturnType<typeof createWorkload>) {
+  const emitWarning = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  try {
+    await verify({ node, workload, nodeCount: 1, operations: 1 });
+    const [, error] = emitWarning.mock.calls.join('\n').split('depend on the history. ');
+    if (error) throw new Error(error);
+  } finally {
+    emitWarning.mockRestore();
+  }
+}
+
 describe.each<[string, (workload: ReturnType<typeof createWorkload>) => Promise<unknown>]>([
   ['simulate', (workload) => simulate({ node, workload, nodeCount: 1, timeLimit: 0.6, schedule })],
-  ['verify', (workload) => verify({ node, workload, nodeCount: 1, operations: 1 })],
+  ['verify', verifyOrThrow],
   ['play', async (workload) => play({ node, workload, choices: 'start 1\nask n0 echo' })],
 ])('%s with a custom workload', (_, run) => {
   it('reports the line of an error in the first or last call of any function', async () => {
