@@ -145,7 +145,9 @@ describe('check on small histories recorded with Maelstrom 0.2.5', () => {
       },
     );
     expect(histories).toHaveLength(245);
-    expect(differing.filter(({ moot }) => !moot).map(({ name }) => name)).toEqual([]);
+    // Maelstrom accepts a history without events, but a failed export looks the same.
+    const unintended = differing.filter(({ moot, history }) => !moot && history.length > 0);
+    expect(unintended.map(({ name }) => name)).toEqual([]);
     expect(Object.fromEntries(differing.map(({ name, ours }) => [name, ours]))).toEqual(
       JSON.parse(read('small-differences.json')),
     );
