@@ -50,7 +50,9 @@ it.each([
 it('maelstate keeps the exit code of a failure if the module calls process.exit(0) later', async () => {
   const listener = "process.once('beforeExit', () => process.exit(0));";
   writeFileSync(join(lab.folder, 'node.ts'), createEchoSource('0') + listener);
-  expect((await lab.run(`test --simulate --time-limit 1 ${oneNode}`.split(' '))).status).toBe(1);
+  expect(
+    (await lab.run(`test --simulate --time-limit 1 --seed 1 ${oneNode}`.split(' '))).status,
+  ).toBe(1);
 });
 
 it.each([

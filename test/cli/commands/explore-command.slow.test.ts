@@ -89,7 +89,7 @@ it('explore keeps an earlier summary if it ends without a result', async () => {
 it('explore suggests latency only if the services replied instantly', async () => {
   const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
   const { stdout } = await lab.run(
-    `explore -w g-counter --bin ${counter} --time-limit 1 --runs 2`.split(' '),
+    `explore -w g-counter --bin ${counter} --time-limit 2 --seed 1 --runs 2`.split(' '),
   );
   const command = /add\s+latency:\s+(.*)/.exec(stdout)?.[1] ?? '';
   expect(command).toMatch(/ explore .*--latency 5/);

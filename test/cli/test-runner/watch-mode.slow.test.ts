@@ -163,7 +163,7 @@ it('maelstate test --watch reloads a workload and its settings when one of its i
 
 it('maelstate test --watch runs --test-count tests, and warns of instant services', async () => {
   const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
-  const args = `test -w g-counter --bin ${counter} --simulate --time-limit 1 --test-count 2 --watch`;
+  const args = `test -w g-counter --bin ${counter} --simulate --time-limit 5 --seed 1 --test-count 2 --watch`;
   const { child, end } = lab.start(args.split(' '), 'count');
   await once(child.stdout!, 'data');
   child.kill('SIGINT');

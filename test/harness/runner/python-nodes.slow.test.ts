@@ -113,7 +113,7 @@ it.concurrent.each(some(cases, 2))(
 );
 
 it.concurrent('forwards_for_ever.py fails challenge 3b', async () => {
-  const command = 'challenge 3b --bin ../forwards_for_ever.py --time-limit 3';
+  const command = 'challenge 3b --bin ../forwards_for_ever.py --time-limit 3 --seed 1';
   const { status, stdout } = await lab.run(command.split(' '), 'loop');
   expect(stdout).toMatch(/n\d sent \d+ duplicate messages to n\d within one second/);
   expect(status).toBe(1);
