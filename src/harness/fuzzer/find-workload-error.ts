@@ -1,5 +1,5 @@
-import { runWithPromises } from '../player/check-scenario.ts';
-import { completeScenario } from '../player/ending.ts';
+import { runWithPromises } from '../scenario/check-scenario.ts';
+import { completeScenario } from '../scenario/fault-free-run.ts';
 import { suggestOperations } from '../stepper/operation-text.ts';
 import type { ScenarioTarget } from '../stepper/stepper.ts';
 import { WorkloadError } from '../workloads/guard-workload.ts';

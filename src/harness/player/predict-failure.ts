@@ -4,8 +4,9 @@ import type { Finding } from '../checkers/finding.ts';
 import type { ClientNodeNames } from '../checkers/checker.ts';
 import { formatWordList } from '../utils/format.ts';
 import type { ScenarioTarget } from '../stepper/stepper.ts';
-import { type ScenarioEnding, completeScenario, getHint } from './ending.ts';
-import { appendHint, summarizeFinding } from './findings.ts';
+import { type ScenarioEnding, getHint } from '../scenario/final-operations.ts';
+import { completeScenario } from '../scenario/fault-free-run.ts';
+import { appendHint, summarizeFinding } from '../scenario/findings.ts';
 
 /** A failure that will occur even if no further faults are injected. */
 export interface FailurePrediction {

@@ -1,5 +1,5 @@
 import type { MessageVerb } from '../../harness/stepper/step.ts';
-import { formatMessageStep } from '../../harness/player/next-step.ts';
+import { formatMessageStep } from '../../harness/stepper/message-steps.ts';
 import type { StepperMessage } from '../../harness/stepper/stepper.ts';
 import { MessageArrow } from '../shared/ring/message-arrow.tsx';
 import { type ClusterLayout, getPointOnMessagePath, type Point } from '../shared/ring/layout.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { parseScenario } from '../../../src/harness/player/branches.ts';
+import { parseScenario } from '../../../src/harness/stepper/step.ts';
 import { createEchoSource } from '../../support/nodes/echo-source.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
 import { createLab } from '../../support/processes/lab-process.ts';

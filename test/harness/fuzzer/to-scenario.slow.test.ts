@@ -9,7 +9,7 @@ import gossip from '../../support/nodes/flood.ts';
 import tellOnce from '../../support/nodes/tell-once.ts';
 import { type NodeDefinition, toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { convertFailureToScenario } from '../../../src/harness/fuzzer/to-scenario.ts';
-import { findInvariantViolations } from '../../../src/harness/player/ending.ts';
+import { findInvariantViolations } from '../../../src/harness/scenario/invariant-violations.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
 import { runSimulation } from '../../../src/harness/runner/simulate.ts';
 import {

@@ -7,8 +7,8 @@ import {
   toNodeDefinition,
 } from '../../../src/node/api/define-node.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
-import { getScenarioEnding } from '../../../src/harness/player/ending.ts';
-import { summarizeFinding } from '../../../src/harness/player/findings.ts';
+import { getScenarioEnding } from '../../../src/harness/scenario/fault-free-run.ts';
+import { summarizeFinding } from '../../../src/harness/scenario/findings.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import {
   type Bounds,

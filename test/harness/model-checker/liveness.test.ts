@@ -15,8 +15,8 @@ import {
   type NodeProgram,
 } from '../../../src/node/api/define-node.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
-import { getScenarioEnding } from '../../../src/harness/player/ending.ts';
-import { summarizeFinding } from '../../../src/harness/player/findings.ts';
+import { getScenarioEnding } from '../../../src/harness/scenario/fault-free-run.ts';
+import { summarizeFinding } from '../../../src/harness/scenario/findings.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { modelCheckMachine } from './model-check-machine.ts';
 

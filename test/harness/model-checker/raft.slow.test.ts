@@ -8,7 +8,7 @@ import {
 } from '../../../src/replication/raft/steps/step.ts';
 import { defaultTunables as tunables } from '../../../src/replication/raft/tunables.ts';
 import { getOptionDefaults, type NodeProgram } from '../../../src/node/api/define-node.ts';
-import { findInvariantViolations } from '../../../src/harness/player/ending.ts';
+import { findInvariantViolations } from '../../../src/harness/scenario/invariant-violations.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';

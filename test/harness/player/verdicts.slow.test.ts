@@ -12,9 +12,12 @@ import * as simpleGossip from '../../support/nodes/flood.ts';
 import * as txnListAppend from '../../../machines/txn-list-append/txn-list-append.ts';
 import * as txnRwRegister from '../../../machines/txn-rw-register/txn-rw-register.ts';
 import * as uniqueIds from '../../../machines/unique-ids/unique-ids.ts';
-import { getScenarioEnding, findStepsToViolation } from '../../../src/harness/player/ending.ts';
+import {
+  getScenarioEnding,
+  findStepsToViolation,
+} from '../../../src/harness/scenario/fault-free-run.ts';
 import { drainGenerator } from '../../../src/harness/stepper/turns.ts';
-import { summarizeFinding } from '../../../src/harness/player/findings.ts';
+import { summarizeFinding } from '../../../src/harness/scenario/findings.ts';
 import { predictFailure } from '../../../src/harness/player/predict-failure.ts';
 import { createScenarioTarget } from '../../../src/harness/player/scenario-target.ts';
 

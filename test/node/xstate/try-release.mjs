@@ -11,6 +11,7 @@ const tests = [
   'test/service/actors',
   'test/harness/model-checker',
   'test/harness/player',
+  'test/harness/scenario',
   '--testPathIgnorePatterns=node_modules',
 ];
 

@@ -1,5 +1,5 @@
 import type { MessageVerb } from '../../../harness/stepper/step.ts';
-import { formatMessageStep } from '../../../harness/player/next-step.ts';
+import { formatMessageStep } from '../../../harness/stepper/message-steps.ts';
 import type { Player } from '../use-player.ts';
 
 /** Lists the messages in flight, with buttons to deliver or drop each message. */

@@ -1,6 +1,6 @@
 import type { Body } from '../../../../src/node/wire/message.ts';
 import type { HistoryEvent } from '../../../../src/harness/history/history.ts';
-import { checkClientHistory, summarizeFinding } from '../../../../src/harness/player/findings.ts';
+import { checkClientHistory, summarizeFinding } from '../../../../src/harness/scenario/findings.ts';
 import { Worker } from '../../../../src/harness/runner/worker.ts';
 import type { Operation, Workload } from '../../../../src/harness/workloads/workload.ts';
 

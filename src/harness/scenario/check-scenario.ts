@@ -8,7 +8,9 @@ import { MissingTargetError } from '../stepper/base-stepper.ts';
 import { withNewClients } from '../stepper/step.ts';
 import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
 import { awaitTurns, type Turns } from '../stepper/turns.ts';
-import { collectInvariantViolations, completeScenario, getHint } from './ending.ts';
+import { collectInvariantViolations } from './invariant-violations.ts';
+import { completeScenario } from './fault-free-run.ts';
+import { getHint } from './final-operations.ts';
 import { appendHint, summarizeFinding } from './findings.ts';
 
 const MUST_AWAIT = 'the node uses promises, so the result must be awaited: await play(…)';

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { Suspicion } from '../../../src/harness/checkers/finding.ts';
-import { summarizeFinding } from '../../../src/harness/player/findings.ts';
+import { summarizeFinding } from '../../../src/harness/scenario/findings.ts';
 import { play } from '../../../src/testing.ts';
 import flood from '../../support/nodes/flood.ts';
 
