@@ -1,5 +1,6 @@
 import { getReplyTimeoutMs } from '../runner/worker.ts';
 import { MessageLoopError } from '../stepper/base-stepper.ts';
+import { DELIVER_ROUND } from '../stepper/step.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
 import { drainGenerator, type Turns } from '../stepper/turns.ts';
 import { runFinalOperations, type ScenarioEnding } from './final-operations.ts';
@@ -62,7 +63,9 @@ function* runWithoutFaults(
   }
   function* runHop(): Turns<boolean> {
     endingBeforeCycle ??= ending;
-    yield* stepper.run(stepper.waiting.length > 0 ? 'deliver round' : `pass ${stepper.roundMs}`);
+    yield* stepper.run(
+      stepper.waiting.length > 0 ? DELIVER_ROUND : { verb: 'pass', ms: stepper.roundMs },
+    );
     return stepper.waiting.length === 0;
   }
   const cluster: CompletableCluster<true> = {

@@ -1,6 +1,6 @@
 import { toCanonicalJson } from '../../node/wire/canonical-json.ts';
 import type { Message } from '../../node/wire/message.ts';
-import { type MessageVerb, formatStep } from './step.ts';
+import { type MessageVerb, type ScenarioStep, formatStep } from './step.ts';
 import type { StepperMessage } from './stepper.ts';
 
 /** Anything that lists the in-flight messages in send order, such as a `Stepper`. */
@@ -9,15 +9,24 @@ export interface InFlight {
 }
 
 /** Returns the step that delivers, drops, or duplicates one in-flight message. */
-export function formatMessageStep(
+export function toMessageStep(
   verb: MessageVerb,
   { waiting }: InFlight,
   message: StepperMessage,
-): string {
+): ScenarioStep {
   const { src, dest } = message;
   const onLink = waiting.filter((other) => other.src === src && other.dest === dest);
   const place = onLink.length === 1 ? undefined : onLink.indexOf(message) + 1;
-  return formatStep({ verb, link: { src, dest, place } });
+  return { verb, link: { src, dest, place } };
+}
+
+/** Like `toMessageStep`, but returns a line of a scenario. */
+export function formatMessageStep(
+  verb: MessageVerb,
+  inFlight: InFlight,
+  message: StepperMessage,
+): string {
+  return formatStep(toMessageStep(verb, inFlight, message));
 }
 
 /**
