@@ -1,15 +1,16 @@
 import { getReplyTimeoutMs } from '../runner/worker.ts';
 import { MessageLoopError } from '../stepper/base-stepper.ts';
-import { DELIVER_ROUND } from '../stepper/step.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
 import { drainGenerator, type Turns } from '../stepper/turns.ts';
-import { runFinalOperations, type ScenarioEnding } from './final-operations.ts';
-import { summarizeFinding } from './findings.ts';
-import { collectInvariantViolations } from './invariant-violations.ts';
-import { type CompletableCluster, MAX_ROUNDS, runToCompletion } from './run-to-completion.ts';
+import { type EndlessWait, runFinalOperations, type ScenarioEnding } from './final-operations.ts';
+import { runHop, runOldestTimerRound, runRound } from './rounds.ts';
+import { type CompletableCluster, runToCompletion } from './run-to-completion.ts';
 
 /** The simulator's default time between the last fault and the final reads. */
 const QUIET_TIME_MS = 10_000;
+
+/** How a phase advances the cluster. */
+type RoundSchedule = Pick<CompletableCluster<ScenarioEnding>, 'runRound' | 'runHop'>;
 
 /**
  * Continues a scenario without faults and runs the final operations. See `runToCompletion`.
@@ -20,12 +21,13 @@ const QUIET_TIME_MS = 10_000;
 export function* completeScenario(
   subject: ScenarioTarget,
   choices: readonly string[],
-): Generator<void, ScenarioEnding> {
+): Turns<ScenarioEnding> {
   try {
-    return yield* runWithoutFaults(subject, choices);
+    return yield* new FaultFreeRun(subject, choices).run();
   } catch (error) {
     if (!(error instanceof MessageLoopError)) throw error;
-    const ending = yield* runWithoutFaults({ ...subject, interruptsExchanges: true }, choices);
+    const interrupting = { ...subject, interruptsExchanges: true };
+    const ending = yield* new FaultFreeRun(interrupting, choices).run();
     if (ending.findings.length > 0) throw error;
     return ending;
   }
@@ -39,121 +41,146 @@ export function getScenarioEnding(
   return drainGenerator(completeScenario(subject, choices));
 }
 
-function* runWithoutFaults(
-  subject: ScenarioTarget,
-  choices: readonly string[],
-): Turns<ScenarioEnding> {
-  const stepper = new Stepper(subject);
-  yield* stepper.runAll(choices);
-  let ending!: ScenarioEnding;
-  let endingBeforeCycle: ScenarioEnding | undefined;
-  let hasSettled = false;
-  let hasRepeated = false;
-  let firesOldestTimers = false;
-  let elapsedMs = 0;
-  const isExchanging = () =>
-    subject.interruptsExchanges && !endingBeforeCycle && stepper.waiting.length > 0;
-  function* runRound(): Turns<boolean> {
-    if (firesOldestTimers) return yield* stepper.runOldestTimers();
-    yield* stepper.runAll(stepper.generateRecoverySteps());
-    elapsedMs += stepper.roundMs;
-    const hasFailed = yield* stepper.runRound();
-    hasSettled ||= stepper.unsettled === undefined;
+/**
+ * Continues a scenario on live nodes. It starts with ordinary rounds. If the final operations then
+ * fail, two more phases give a slow but correct cluster the chance to converge.
+ */
+class FaultFreeRun {
+  readonly #subject: ScenarioTarget;
+  readonly #choices: readonly string[];
+  readonly #stepper: Stepper;
+  /** The total length of the ordinary rounds. */
+  #elapsedMs = 0;
+  /** Whether any ordinary round ended with no client or node waiting. */
+  #hasSettled = false;
+  /** Whether the cluster was in a repeated state at the last check. */
+  #isRepeating = false;
+  /** The ending of the first check that passed. Later checks visit the rest of its cycle. */
+  #acceptedEnding: ScenarioEnding | undefined;
+
+  constructor(subject: ScenarioTarget, choices: readonly string[]) {
+    this.#subject = subject;
+    this.#choices = choices;
+    this.#stepper = new Stepper(subject);
+  }
+
+  *run(): Turns<ScenarioEnding> {
+    yield* this.#stepper.runAll(this.#choices);
+    const first = yield* this.#runOrdinaryRounds();
+    if (first.isIntermittent) return first;
+
+    let last = first;
+    if (this.#mayConverge(last) && last.readsClock && this.#elapsedMs < QUIET_TIME_MS)
+      last = yield* this.#runQuietTime();
+    if (this.#mayConverge(last) && !this.#isRepeating && hasUnequalTimers(this.#stepper))
+      last = yield* this.#runOldestTimers();
+    if (last.findings.length === 0) return last;
+
+    // Report the shortest failure. If the values arrived later, only its wait is a violation.
+    const hasConverged = last.replyFindings.length === 0 && !this.#stepper.hasFailed;
+    return first.wait && hasConverged ? { ...first, replyFindings: [] } : first;
+  }
+
+  /** Phase 1 fires each timer when it is due. */
+  *#runOrdinaryRounds(): Turns<ScenarioEnding> {
+    const { hasFinalOperations } = this.#subject.workload;
+    const rejected = yield* this.#runSchedule({
+      runRound: () => this.#runOrdinaryRound(),
+      runHop: hasFinalOperations ? () => runHop(this.#stepper) : undefined,
+    });
+    if (!rejected) return this.#acceptedEnding!;
+    if (this.#acceptedEnding) return { ...rejected, isIntermittent: true };
+    if (this.#isExchanging) throw new MessageLoopError();
+    return rejected;
+  }
+
+  /** Phase 2 lets time pass, because a read can depend on the clock even if no state changes. */
+  *#runQuietTime(): Turns<ScenarioEnding> {
+    while (this.#elapsedMs < QUIET_TIME_MS && !this.#stepper.hasFailed)
+      yield* this.#runOrdinaryRound();
+    return yield* this.#runFinalOperations();
+  }
+
+  /**
+   * Phase 3 fires slow timers, such as periodic repair, that the rounds may not have reached. It
+   * only shows that the values can still arrive, so it doesn't check cycles.
+   */
+  *#runOldestTimers(): Turns<ScenarioEnding> {
+    const rejected = yield* this.#runSchedule({
+      runRound: () => runOldestTimerRound(this.#stepper),
+    });
+    return rejected ?? this.#acceptedEnding!;
+  }
+
+  /** Runs rounds to completion. Returns the last ending if `#check` rejected it. */
+  #runSchedule(schedule: RoundSchedule): Turns<ScenarioEnding | undefined> {
+    const stepper = this.#stepper;
+    return runToCompletion({
+      ...schedule,
+      get state() {
+        return getStateKey(stepper);
+      },
+      ask: (isRepeating) => this.#check(isRepeating),
+    });
+  }
+
+  *#runOrdinaryRound(): Turns<boolean> {
+    const stepper = this.#stepper;
+    yield* stepper.recover(); // Recovery can set timers, which determine the length of the round.
+    this.#elapsedMs += stepper.roundMs;
+    const hasFailed = yield* runRound(stepper);
+    this.#hasSettled ||= stepper.unsettled === undefined;
     return hasFailed;
   }
-  function* runHop(): Turns<boolean> {
-    endingBeforeCycle ??= ending;
-    yield* stepper.run(
-      stepper.waiting.length > 0 ? DELIVER_ROUND : { verb: 'pass', ms: stepper.roundMs },
-    );
-    return stepper.waiting.length === 0;
+
+  /** Returns the current ending as rejected if running longer could improve it, or else accepts it. */
+  *#check(isRepeating: boolean): Turns<ScenarioEnding | undefined> {
+    this.#isRepeating = isRepeating;
+    const ending = yield* this.#runFinalOperations();
+    // Without final operations, running longer can only help if a client or node is still waiting.
+    const canImprove = this.#subject.workload.hasFinalOperations || ending.wait !== undefined;
+    if (this.#isExchanging || (canImprove && ending.findings.length > 0)) return ending;
+    this.#acceptedEnding ??= ending;
+    return undefined;
   }
-  const cluster: CompletableCluster<true> = {
-    get state() {
-      // Equal fingerprints don't prove a cycle if a node has hidden state or has read its clock.
-      if (subject.hasHiddenState?.()) return stepper.choices.length;
-      return `${stepper.nodes.map(({ clockReads }) => clockReads).join()} ${stepper.fingerprint}`;
-    },
-    runRound,
-    runHop: subject.workload.hasFinalOperations ? runHop : undefined,
-    *ask(isRepeating) {
-      hasRepeated = isRepeating;
-      const description = hasSettled ? undefined : stepper.unsettled;
-      const hasTimedOut =
-        stepper.clients.waiting > 0 && elapsedMs > getReplyTimeoutMs(subject.workload);
-      const wait = description ? { description, isRepeating, hasTimedOut, elapsedMs } : undefined;
-      ending = yield* runFinalOperations(subject, stepper.choices, choices.length, wait);
-      // Without final operations, running longer can only help if a client or node is still
-      // waiting.
-      const canImprove = subject.workload.hasFinalOperations || wait !== undefined;
-      return isExchanging() || (canImprove && ending.findings.length > 0) || undefined;
-    },
-  };
-  yield* runToCompletion(cluster);
-  if (endingBeforeCycle)
-    return ending.findings.length > 0 ? { ...ending, isIntermittent: true } : endingBeforeCycle;
-  if (isExchanging()) throw new MessageLoopError();
-  const firstEnding = ending;
-  const mayConverge = () =>
-    subject.workload.hasFinalOperations &&
-    ending.replyFindings.length > 0 &&
-    !stepper.hasFailed &&
-    stepper.clients.violations.length === 0;
-  // The result of a read can depend on the clock even if the state no longer changes.
-  const isEarly = () => elapsedMs < QUIET_TIME_MS;
-  if (mayConverge() && ending.readsClock && isEarly()) {
-    while (isEarly() && !stepper.hasFailed) yield* runRound();
-    yield* cluster.ask(hasRepeated);
+
+  #runFinalOperations(): Turns<ScenarioEnding> {
+    const wait = this.#findEndlessWait();
+    return runFinalOperations(this.#subject, this.#stepper.choices, this.#choices.length, wait);
   }
-  // The rounds may have ended before a slow timer, such as periodic repair, had its turn.
-  if (mayConverge() && !hasRepeated && hasUnequalTimers(stepper)) {
-    firesOldestTimers = true;
-    cluster.runHop = undefined; // This schedule only shows that the values can still arrive.
-    yield* runToCompletion(cluster);
+
+  #findEndlessWait(): EndlessWait | undefined {
+    if (this.#hasSettled) return undefined;
+    const { unsettled, clients } = this.#stepper;
+    if (!unsettled) return undefined;
+    const elapsedMs = this.#elapsedMs;
+    const hasTimedOut =
+      clients.waiting > 0 && elapsedMs > getReplyTimeoutMs(this.#subject.workload);
+    return { description: unsettled, isRepeating: this.#isRepeating, hasTimedOut, elapsedMs };
   }
-  if (ending.findings.length === 0) return ending;
-  // A wait may remain although the values have arrived.
-  const hasConverged = firstEnding.wait && ending.replyFindings.length === 0 && !stepper.hasFailed;
-  return hasConverged ? { ...firstEnding, replyFindings: [] } : firstEnding;
+
+  /** Whether the last round ended while nodes were still replying to each other. */
+  get #isExchanging(): boolean {
+    if (this.#acceptedEnding) return false; // The hops of a cycle leave messages in flight on purpose.
+    return this.#subject.interruptsExchanges === true && this.#stepper.waiting.length > 0;
+  }
+
+  /** Returns whether an ending has wrong replies that more time could correct. */
+  #mayConverge({ replyFindings }: ScenarioEnding): boolean {
+    if (!this.#subject.workload.hasFinalOperations || replyFindings.length === 0) return false;
+    return !this.#stepper.hasFailed && this.#stepper.clients.violations.length === 0;
+  }
+}
+
+/**
+ * Returns a key that repeats only in a cycle. Equal fingerprints don't prove one if a node has
+ * hidden state or has read its clock.
+ */
+function getStateKey(stepper: Stepper): string | number {
+  if (stepper.subject.hasHiddenState?.()) return stepper.choices.length;
+  return `${stepper.nodes.map(({ clockReads }) => clockReads).join()} ${stepper.fingerprint}`;
 }
 
 function hasUnequalTimers({ nodes }: Stepper): boolean {
   return new Set(nodes.flatMap(({ timers }) => timers.map(({ delayMs }) => delayMs))).size > 1;
-}
-
-/**
- * Returns the steps to append to a scenario so that the final operations expose its violation,
- * using as few rounds as possible. The list is empty if there is no violation, or if the scenario
- * already violates an invariant.
- */
-export function* findStepsToViolation(
-  subject: ScenarioTarget,
-  choices: readonly string[],
-): Turns<readonly string[]> {
-  if ((yield* collectInvariantViolations(subject, choices)).length > 0) return [];
-  const summarize = ({ findings, wait }: ScenarioEnding) =>
-    findings
-      .map((finding) =>
-        finding.type === 'endless wait' ? wait?.description : summarizeFinding(finding),
-      )
-      .join('\n');
-  const completeEnding = yield* completeScenario(subject, choices);
-  const violationSummary = summarize(completeEnding);
-  if (violationSummary === '') return [];
-  if (completeEnding.isIntermittent) return completeEnding.choices;
-  const stepper = new Stepper(subject);
-  yield* stepper.runAll(choices);
-  yield* stepper.runAll(stepper.generateRecoverySteps());
-  const timers = new Set(stepper.nodes.flatMap((node) => node.timers));
-  const hasOriginalTimer = () =>
-    stepper.nodes.some((node) => node.timers.some((timer) => timers.has(timer)));
-  for (let round = 0, isOver = false; ; round++) {
-    if (isOver || !hasOriginalTimer()) {
-      const { choices: run, unsettled } = stepper;
-      const wait = unsettled === completeEnding.wait?.description ? completeEnding.wait : undefined;
-      const ending = yield* runFinalOperations(subject, run, choices.length, wait);
-      if (isOver || summarize(ending) === violationSummary) return ending.choices;
-    }
-    isOver = (yield* stepper.runRound()) || round === MAX_ROUNDS;
-  }
 }

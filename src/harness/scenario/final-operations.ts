@@ -3,6 +3,7 @@ import { type Finding, Suspicion } from '../checkers/finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import { createOperationSource } from '../stepper/operation-text.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
+import type { Turns } from '../stepper/turns.ts';
 import { checkClientHistory, findWeakerModel } from './findings.ts';
 
 /** Maximum number of final operations per client. */
@@ -19,6 +20,7 @@ export interface ScenarioEnding {
   history: readonly HistoryEvent[];
   /** Set if the cluster never became stable. */
   wait: EndlessWait | undefined;
+  /** The node that each client sent its requests to. */
   asked: ClientNodeNames;
   /** Whether a node read its clock, including during the final operations. */
   readsClock: boolean;
@@ -40,63 +42,91 @@ export interface EndlessWait {
 /**
  * Replays a scenario, runs the workload's final operations, and checks the result.
  *
- * @param run The steps to replay.
+ * @param choices The steps to replay.
  * @param prefixLength The number of leading steps to omit from the returned steps.
  * @param wait The wait that kept the cluster from becoming stable, if any.
  */
 export function* runFinalOperations(
   subject: ScenarioTarget,
-  run: readonly string[],
+  choices: readonly string[],
   prefixLength: number,
   wait: EndlessWait | undefined,
-): Generator<void, ScenarioEnding> {
+): Turns<ScenarioEnding> {
   const stepper = new Stepper(subject);
-  yield* stepper.runAll(run);
-  const { nodes, clients, random, gone, deadlock } = stepper;
-  const { workload } = subject;
-  const source = createOperationSource(workload, nodes.length, random);
-  let observed = 0;
-  /**
-   * Passes new history events to the operation source, which bases its final operations on
-   * acknowledged results. The source identifies clients by worker number.
-   */
-  const observeAs = (process?: number) => {
-    for (const event of clients.history.slice(observed)) {
-      source.observe?.(process === undefined ? event : { ...event, process });
-    }
-    observed = clients.history.length;
-  };
-  observeAs();
-  for (const [worker, { id }] of nodes.entries()) {
-    const isReachable = () => !gone.has(id) && !stepper.hasFailed;
-    for (let count = 0; count < MAX_FINAL_OPERATIONS && isReachable(); count++) {
-      observeAs(worker);
-      const operation = source.nextFinal?.(worker);
-      if (!operation) break;
-      yield* stepper.performFinal(id, operation);
-    }
-  }
+  yield* stepper.runAll(choices);
+  const { deadlock } = stepper; // Read it before the final operations add waiting clients.
+  yield* performFinalOperations(stepper);
+  const { nodes, clients } = stepper;
   const asked = {
     nameOf: (process: number) => clients.getNodeForProcess(process),
     count: nodes.length,
   };
-  const stopped = nodes.filter(({ id, isRunning }) => !isRunning && !gone.has(id));
-  const stops = new Suspicion('stopped', 'A node stopped unexpectedly.');
-  for (const { id } of stopped) stops.add({ value: id, why: [stepper.stops.get(id)?.name ?? id] });
-  const found = [stops, createStallFinding(deadlock, wait)].filter(({ count }) => count > 0);
+  const clusterFindings = [findUnexpectedStops(stepper), findStall(deadlock, wait)].filter(
+    (finding) => finding !== undefined,
+  );
   const replyFindings =
     clients.violations.length > 0
       ? clients.violations
-      : checkClientHistory(workload, clients.history, asked);
+      : checkClientHistory(subject.workload, clients.history, asked);
   return {
     choices: stepper.choices.slice(prefixLength),
-    findings: found.length > 0 ? found : replyFindings,
+    findings: clusterFindings.length > 0 ? clusterFindings : replyFindings,
     replyFindings,
     history: clients.history,
     wait,
     asked,
     readsClock: nodes.some(({ clockReads }) => clockReads),
   };
+}
+
+/** Sends the final operations to one node after another, until a node fails. */
+function* performFinalOperations(stepper: Stepper): Turns {
+  const { subject, nodes, clients, random, gone } = stepper;
+  const source = createOperationSource(subject.workload, nodes.length, random);
+  // The source bases its final operations on the acknowledged results.
+  for (const event of clients.history) source.observe?.(event);
+  let observedCount = clients.history.length;
+  for (const [worker, { id }] of nodes.entries()) {
+    if (gone.has(id)) continue;
+    for (let count = 0; count < MAX_FINAL_OPERATIONS && !stepper.hasFailed; count++) {
+      // The source identifies clients by worker number.
+      for (const event of clients.history.slice(observedCount))
+        source.observe?.({ ...event, process: worker });
+      observedCount = clients.history.length;
+      const operation = source.nextFinal?.(worker);
+      if (!operation) break;
+      yield* stepper.performFinal(id, operation);
+    }
+  }
+}
+
+function findUnexpectedStops({ nodes, gone, stops }: Stepper): Finding | undefined {
+  const stopped = nodes.filter(({ id, isRunning }) => !isRunning && !gone.has(id));
+  if (stopped.length === 0) return undefined;
+  const finding = new Suspicion('stopped', 'A node stopped unexpectedly.');
+  for (const { id } of stopped) finding.add({ value: id, why: [stops.get(id)?.name ?? id] });
+  return finding;
+}
+
+/** Returns the finding for a deadlock, or else for an endless wait. */
+function findStall(
+  deadlock: string | undefined,
+  wait: EndlessWait | undefined,
+): Finding | undefined {
+  if (deadlock !== undefined)
+    return createNamedFinding('deadlock', 'The cluster is deadlocked.', deadlock);
+  if (!wait) return undefined;
+  const duration = wait.isRepeating
+    ? 'forever'
+    : `for at least ${Math.floor(wait.elapsedMs / 1000)} s`;
+  const name = `${wait.description} ${duration}, even without further faults`;
+  return createNamedFinding('endless wait', 'A client or node waits forever.', name);
+}
+
+function createNamedFinding(type: string, problem: string, name: string): Finding {
+  const finding = new Suspicion(type, problem);
+  finding.add({});
+  return { ...finding, name };
 }
 
 /** Returns a hint that helps to interpret one of an ending's violations, if there is one. */
@@ -111,17 +141,4 @@ export function getHint(
   const model = finding.name === undefined && findWeakerModel(workload, ending.history);
   if (!model) return undefined;
   return `The weaker model ${model} allows this history. If the node guarantees no more than that, pass --consistency-models ${model}, or set settings.consistencyModels in a test.`;
-}
-
-/** Builds the finding for a deadlock or for an endless wait. Its count is 0 if there is neither. */
-function createStallFinding(deadlock: string | undefined, wait: EndlessWait | undefined): Finding {
-  const isStuck = deadlock !== undefined;
-  const finding = isStuck
-    ? new Suspicion('deadlock', 'The cluster is deadlocked.')
-    : new Suspicion('endless wait', 'A client or node waits forever.');
-  if (isStuck || wait) finding.add({});
-  const duration =
-    !wait || wait.isRepeating ? 'forever' : `for at least ${Math.floor(wait.elapsedMs / 1000)} s`;
-  const name = deadlock ?? `${wait?.description} ${duration}, even without further faults`;
-  return { ...finding, name };
 }

@@ -10,7 +10,10 @@ export const MAX_ROUNDS = 200;
 /** Maximum number of hops of a cycle after which the final operations run. */
 const MAX_CYCLE_HOPS = 40;
 
-/** A cluster that can run without faults. `E` is the type of a violation. */
+/**
+ * A cluster that can run without faults. `E` is the type of a violation. Live nodes run their rounds
+ * as `Turns`, while the model checker returns each result directly, which is faster.
+ */
 export interface CompletableCluster<E> {
   /** A comparable key for the current state, used to detect cycles. */
   readonly state: unknown;
@@ -28,7 +31,7 @@ export interface CompletableCluster<E> {
    *
    * @param isRepeating Whether the cluster has been in this state before.
    */
-  ask(isRepeating: boolean): Generator<void, E | undefined>;
+  ask(isRepeating: boolean): Turns<E | undefined>;
 }
 
 /**
@@ -42,20 +45,25 @@ export interface CompletableCluster<E> {
 export function* runToCompletion<E>(
   cluster: CompletableCluster<E>,
   outcomeCache = new Map<unknown, E | undefined>(),
-): Generator<void, E | undefined> {
+): Turns<E | undefined> {
   const visited = new Set<unknown>();
   let outcome: E | undefined;
-  for (let nextCheckRound = FIRST_CHECK_ROUND, hasFailed = false; ;) {
+  let nextCheckRound = FIRST_CHECK_ROUND;
+  let hasFailed = false;
+  for (;;) {
     const { state } = cluster;
     if (!hasFailed && outcomeCache.has(state)) {
       outcome = outcomeCache.get(state);
       break;
     }
-    const isOver = hasFailed || visited.has(state) || visited.size === MAX_ROUNDS;
+    const isRepeating = visited.has(state);
+    const isOver = hasFailed || isRepeating || visited.size === MAX_ROUNDS;
     if (isOver || visited.size === nextCheckRound) {
-      outcome = yield* cluster.ask(visited.has(state));
-      if (outcome === undefined && visited.has(state) && !hasFailed)
-        outcome = yield* checkCycle(cluster, visited.size - [...visited].indexOf(state));
+      outcome = yield* cluster.ask(isRepeating);
+      if (outcome === undefined && isRepeating && !hasFailed) {
+        const cycleRounds = visited.size - [...visited].indexOf(state);
+        outcome = yield* checkCycle(cluster, cycleRounds);
+      }
       if (isOver || outcome === undefined) break;
       nextCheckRound *= 2;
     }
@@ -70,10 +78,13 @@ export function* runToCompletion<E>(
 
 /** Runs the final operations after each hop of a cycle, because each of its states recurs forever. */
 function* checkCycle<E>(cluster: CompletableCluster<E>, roundCount: number): Turns<E | undefined> {
-  for (let hops = 0, rounds = 0; cluster.runHop && hops < MAX_CYCLE_HOPS; hops++) {
+  if (!cluster.runHop) return undefined;
+  let rounds = 0;
+  for (let hops = 0; hops < MAX_CYCLE_HOPS; hops++) {
     const hop = cluster.runHop();
     const isRoundOver = typeof hop === 'boolean' ? hop : yield* hop;
-    if (isRoundOver && ++rounds === roundCount) break; // The first state has been checked.
+    if (isRoundOver) rounds++;
+    if (rounds === roundCount) break; // The first state has been checked.
     const outcome = yield* cluster.ask(true);
     if (outcome !== undefined) return outcome;
   }

@@ -12,10 +12,8 @@ import * as simpleGossip from '../../support/nodes/flood.ts';
 import * as txnListAppend from '../../../machines/txn-list-append/txn-list-append.ts';
 import * as txnRwRegister from '../../../machines/txn-rw-register/txn-rw-register.ts';
 import * as uniqueIds from '../../../machines/unique-ids/unique-ids.ts';
-import {
-  getScenarioEnding,
-  findStepsToViolation,
-} from '../../../src/harness/scenario/fault-free-run.ts';
+import { getScenarioEnding } from '../../../src/harness/scenario/fault-free-run.ts';
+import { findStepsToViolation } from '../../../src/harness/scenario/steps-to-violation.ts';
 import { drainGenerator } from '../../../src/harness/stepper/turns.ts';
 import { summarizeFinding } from '../../../src/harness/scenario/findings.ts';
 import { predictFailure } from '../../../src/harness/player/predict-failure.ts';

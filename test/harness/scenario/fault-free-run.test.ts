@@ -2,10 +2,8 @@ import { expect, it } from '@jest/globals';
 import * as simpleGossip from '../../support/nodes/flood.ts';
 import * as sharedCounter from '../../../machines/how-to/shared-counter.ts';
 import * as kafka from '../../../machines/kafka/kafka.ts';
-import {
-  getScenarioEnding,
-  findStepsToViolation,
-} from '../../../src/harness/scenario/fault-free-run.ts';
+import { getScenarioEnding } from '../../../src/harness/scenario/fault-free-run.ts';
+import { findStepsToViolation } from '../../../src/harness/scenario/steps-to-violation.ts';
 import { drainGenerator } from '../../../src/harness/stepper/turns.ts';
 import { createScenarioTarget } from '../../../src/harness/player/scenario-target.ts';
 

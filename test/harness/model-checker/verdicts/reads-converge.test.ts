@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { defineProtocol, Json, message, reply, request } from 'maelstate';
 import { type AnyStateMachine, assign, emit, setup } from 'xstate';
-import { findStepsToViolation } from '../../../../src/harness/scenario/fault-free-run.ts';
+import { findStepsToViolation } from '../../../../src/harness/scenario/steps-to-violation.ts';
 import { drainGenerator } from '../../../../src/harness/stepper/turns.ts';
 import { createScenarioTarget } from '../../../../src/harness/player/scenario-target.ts';
 import { play } from '../../../../src/testing.ts';
