@@ -1,11 +1,8 @@
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { assertEvent, assign } from 'xstate';
 import { Budget } from '../../../src/harness/fuzzer/budget.ts';
-import {
-  type FailingTest,
-  recordOperationPlan,
-  shrink,
-} from '../../../src/harness/fuzzer/shrink.ts';
+import { type FailingTest } from '../../../src/harness/fuzzer/shrinking-test.ts';
+import { recordOperationPlan, shrink } from '../../../src/harness/fuzzer/shrink.ts';
 import { describeFault, type Fault, type FaultOfKind } from '../../../src/harness/faults/fault.ts';
 import type { NamedMessage } from '../../../src/harness/faults/kinds/loss.ts';
 import type { HistoryEvent } from '../../../src/harness/history/history.ts';
