@@ -267,7 +267,7 @@ function isOnLocalFileSystem(directory: string): boolean {
 }
 
 /*
- * Releases up to `24877b0` lock a directory with a file named `lock` that identifies the holder's
+ * Early releases lock a directory with a single file named `lock` that identifies the holder's
  * process. This release also reads and writes that file, so old and new releases exclude each other
  * unless they run in different containers.
  */

@@ -58,7 +58,7 @@ interface ParameterizedObject {
 /** A guard in a machine config: an inline function or a reference to a named implementation. */
 export type Guard = string | ParameterizedObject | GuardFunction;
 type GuardFunction = ((args: object, params: unknown) => boolean) & {
-  /** Only set on guards created by `and`, `or`, `not`, and `getStateOutline`. */
+  /** Only set on guards created by `and`, `or`, `not`, and `stateIn`. */
   check?: (snapshot: Snapshot, args: object, guard: GuardFunction) => boolean;
 };
 
