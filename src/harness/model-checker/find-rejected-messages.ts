@@ -1,9 +1,9 @@
 import type { NodeProgram } from '../../node/api/define-node.ts';
+import { isRejection } from '../../node/api/protocol.ts';
 import { copyJson } from '../../node/wire/copy-json.ts';
 import type { Message } from '../../node/wire/message.ts';
 import { quote } from '../../node/wire/quote.ts';
 import type { TransitionFunction } from './model/transition-function.ts';
-import { isRejection } from '../../node/api/protocol.ts';
 
 /** Maximum number of message types to report. */
 const MAX_TYPES = 10;
@@ -15,11 +15,11 @@ const MAX_TYPES = 10;
  */
 export function findRejectedMessages(
   { protocol }: NodeProgram,
-  behavior: TransitionFunction,
+  transitions: TransitionFunction,
 ): string[] {
   const byType = new Map<string, string>();
-  for (const event of behavior.sentMessages) {
-    const message = behavior.getMessage(event);
+  for (const event of transitions.sentMessages) {
+    const message = transitions.getMessage(event);
     const { src, dest, body } = message;
     // A reply goes to the requester without being decoded.
     if (body.in_reply_to !== undefined || byType.has(body.type)) continue;

@@ -1,5 +1,5 @@
-import type { TransitionFunction } from './model/transition-function.ts';
 import type { ModelNode } from './model/model-node.ts';
+import type { TransitionFunction } from './model/transition-function.ts';
 
 /**
  * Number of recently discovered node states to consider. The state with the longest trace is
@@ -17,21 +17,21 @@ const MIN_INCREASES = 3;
  *   number
  */
 export function findUnboundedCounter(
-  behavior: TransitionFunction,
+  transitions: TransitionFunction,
   create: (node: number) => ModelNode,
 ): string | undefined {
-  const { states } = behavior;
+  const { states } = transitions;
   const first = Math.max(0, states.length - RECENT_STATE_COUNT);
   const traces = states
     .slice(first)
-    .map((_, offset) => behavior.getEventsLeadingTo(first + offset));
+    .map((_, offset) => transitions.getEventsLeadingTo(first + offset));
   const longest = traces.reduce((best, trace) => (trace.length > best.length ? trace : best), []);
   if (longest.length === 0) return undefined;
-  const node = create(behavior.getTargetNode(longest[0]!));
+  const node = create(transitions.getTargetNode(longest[0]!));
   const lastValues = new Map<string, number>();
   const increases = new Map<string, number>();
   for (const event of longest) {
-    node.handle(behavior.getEvent(event));
+    node.handle(transitions.getEvent(event));
     for (const [name, number] of collectNumbers(node.snapshot?.context)) {
       const before = lastValues.get(name) ?? number;
       lastValues.set(name, number);

@@ -52,7 +52,7 @@ function findMismatch(testCase: TestCase): string | undefined {
       trace.push(`n${index}: ${JSON.stringify(event)}`);
       const [node, state] = [nodes[index] as ModelNode, states[index] as number];
       const number = transitions.internEvent(index, event);
-      const cached = transitions.getTransition(number, state);
+      const cached = transitions.getTransition(state, number);
       const messages = node.handle(event);
       const real = transitions.recordTransition(node, messages, state, number);
       inFlight.push(...messages.filter(({ dest }) => dest.startsWith('n')));

@@ -1,4 +1,5 @@
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
+import { parseNodeIndex } from './ids.ts';
 
 /*
  * A real node numbers its requests with a counter, so a node that retries never repeats a state.
@@ -17,7 +18,7 @@ const IDS_PER_PREFIX = 1_000_000;
 
 /** Returns the leading digits of the IDs of all requests to an endpoint. */
 export function getIdPrefix(dest: EndpointId): number {
-  return FIRST_PREFIX + (/^n\d\d?$/.test(dest) ? Number(dest.slice(1)) : PREFIX_COUNT - 1);
+  return FIRST_PREFIX + (/^n\d\d?$/.test(dest) ? parseNodeIndex(dest) : PREFIX_COUNT - 1);
 }
 
 export function chooseRequestId(dest: EndpointId, isPending: (id: number) => boolean): number {

@@ -2,13 +2,14 @@ import { hash } from 'node:crypto';
 import type { View } from '../../../node/api/view.ts';
 import type { Message } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import type { Random } from '../../cluster/time/random.ts';
 import {
   type StateStringRenamer,
   serializeState,
 } from '../../cluster/simulated-node/serialize-state.ts';
-import type { NetworkModel } from '../search/network-model.ts';
+import type { Random } from '../../cluster/time/random.ts';
 import { StringInterner } from '../search/interning.ts';
+import type { NetworkModel } from '../search/network-model.ts';
+import { type EventId, type HistoryId, parseNodeIndex, toLinkId, toNodeId } from './ids.ts';
 import { permuteRequestIds } from './request-ids.ts';
 
 /**
@@ -30,12 +31,12 @@ export type PermutedFingerprints = Int32Array;
 interface NumberedCluster {
   nodes: readonly PermutedFingerprints[];
   messages: Int32Array;
-  getMessage: (message: number) => Message;
+  getMessage: (message: EventId) => Message;
   /** Whether message order matters, and whether equal messages count only once. */
   links: Pick<NetworkModel, 'isOrdered' | 'areSets'>;
-  history: number;
+  history: HistoryId;
   /** Returns the contents of a client history, with nodes identified by their ID strings. */
-  describeHistory: ((history: number) => unknown) | undefined;
+  describeHistory: ((history: HistoryId) => unknown) | undefined;
   /** The packed counts of the faults and timers used so far. */
   faultCounts: number;
 }
@@ -145,7 +146,7 @@ export class Symmetry {
     const historyFingerprints = (this.#histories[history] ??= this.computeFingerprints(
       describeHistory?.(history),
     ));
-    const getFingerprint = (message: number, permutation: number) => {
+    const getFingerprint = (message: EventId, permutation: number) => {
       const { src, dest, body } = getMessage(message);
       return (this.#messages[message] ??= this.computeFingerprints([src, dest, body]))[
         permutation
@@ -159,9 +160,9 @@ export class Symmetry {
         permutedStates[to[node]!] = nodes[node]![permutation]!;
       let waiting: Int32Array;
       if (links.isOrdered) {
-        const getPermutedLink = (message: number) => {
+        const getPermutedLink = (message: EventId) => {
           const { src, dest } = getMessage(message);
-          return 1000 * to[Number(dest.slice(1))]! + to[Number(src.slice(1))]!;
+          return toLinkId(to[parseNodeIndex(src)]!, to[parseNodeIndex(dest)]!);
         };
         const byLink = [...messages].toSorted((a, b) => getPermutedLink(a) - getPermutedLink(b));
         waiting = Int32Array.from(byLink, (message) => getFingerprint(message, permutation));
@@ -186,8 +187,8 @@ export class Symmetry {
 const NODE_ID_PATTERN = /(?<![a-z\d])n\d+(?![a-z\d])/gi;
 
 function permuteNodeId(id: string, to: readonly number[]): string {
-  const position = to[Number(id.slice(1))];
-  return position === undefined ? id : `n${position}`;
+  const position = to[parseNodeIndex(id)];
+  return position === undefined ? id : toNodeId(position);
 }
 
 function listPermutations(items: readonly number[]): number[][] {

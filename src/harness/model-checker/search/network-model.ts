@@ -1,4 +1,5 @@
 import type { Bounds } from '../bounds.ts';
+import { type EventId, type MessageListId, NO_MESSAGES, type NetworkId } from '../model/ids.ts';
 import { PairCache, TupleInterner } from './interning.ts';
 
 /**
@@ -21,16 +22,19 @@ export type SendCause = 'client' | 'timer' | 'repeating timer' | 'other';
  */
 export const MAX_IDENTICAL_MESSAGES = 2;
 
-interface NetworksOptions {
+/** Stands for a network that would exceed `MAX_IDENTICAL_MESSAGES`. */
+export const OVER_MESSAGE_LIMIT: NetworkId = -1;
+
+interface NetworkModelOptions {
   links: LinkSemantics;
   /** The interned lists of messages that nodes send in one transition. */
   sent: TupleInterner;
   /** Returns the ID of a message's link. */
-  getLink: (message: number) => number;
+  getLink: (message: EventId) => number;
   /** Returns an ID that is shared by equivalent messages. */
-  getMessageClass?: (message: number) => number;
+  getMessageClass?: (message: EventId) => number;
   /** See `TransitionFunction.expireReusedIds`. */
-  expireReusedIds?: (waiting: number[], sent: number) => number[];
+  expireReusedIds?: (waiting: EventId[], sent: MessageListId) => EventId[];
   /**
    * Returns whether timers can resend messages indefinitely, in which case `MAX_IDENTICAL_MESSAGES`
    * applies. On stubborn links, the limit applies regardless of the result.
@@ -55,9 +59,9 @@ export class NetworkModel {
   hasHitMessageLimit = false;
   readonly #links: LinkSemantics;
   readonly #sent: TupleInterner;
-  readonly #getLink: (message: number) => number;
-  readonly #getMessageClass: (message: number) => number;
-  readonly #expireReusedIds: NetworksOptions['expireReusedIds'];
+  readonly #getLink: (message: EventId) => number;
+  readonly #getMessageClass: (message: EventId) => number;
+  readonly #expireReusedIds: NetworkModelOptions['expireReusedIds'];
   readonly #isBounded: () => boolean;
   readonly #allowsLossyMerges: boolean;
   readonly #networks = new TupleInterner();
@@ -69,7 +73,7 @@ export class NetworkModel {
     other: new PairCache(),
   };
 
-  constructor(options: NetworksOptions) {
+  constructor(options: NetworkModelOptions) {
     const { links, sent, getLink, getMessageClass, isBounded, allowsLossyMerges = true } = options;
     this.#links = links;
     this.#sent = sent;
@@ -97,12 +101,12 @@ export class NetworkModel {
   }
 
   /** Returns the in-flight messages of a network, without copying them. */
-  getMessages(network: number): Int32Array {
+  getMessages(network: NetworkId): Int32Array {
     return this.#networks.getTuple(network);
   }
 
   /** Returns the messages of a network in a new array. */
-  copyMessages(network: number): number[] {
+  copyMessages(network: NetworkId): EventId[] {
     return this.#networks.appendTo([], network);
   }
 
@@ -113,14 +117,14 @@ export class NetworkModel {
    * delivered.
    */
   isNext(messages: Int32Array, position: number): boolean {
-    const [before, message] = [messages[position - 1], messages[position] as number];
+    const [before, message] = [messages[position - 1], messages[position]!];
     if (before === undefined || this.#links === 'latest') return true;
     if (this.#links !== 'ordered') return before !== message;
     return this.#getLink(before) !== this.#getLink(message);
   }
 
   /** Returns the network after the message at `position` is delivered or lost. */
-  removeMessage(network: number, position: number): number {
+  removeMessage(network: NetworkId, position: number): NetworkId {
     if (this.#links === 'lasting') return network;
     const cached = this.#removeCache.get(network, position);
     if (cached !== undefined) return cached;
@@ -132,18 +136,15 @@ export class NetworkModel {
    * Returns the network after the message at `position` is delivered and a duplicate stays in
    * flight.
    */
-  duplicateMessage(network: number, position: number): number {
+  duplicateMessage(network: NetworkId, position: number): NetworkId {
     if (this.#links !== 'latest') return network;
-    const message = this.getMessages(network)[position] as number;
+    const message = this.getMessages(network)[position]!;
     return this.#sortAndIntern([message, ...this.#getRemainingMessages(network, position)]);
   }
 
-  /**
-   * Returns the network with a node's sent messages added, or -1 if that exceeds the limit on
-   * identical messages.
-   */
-  addMessages(network: number, sent: number, cause: SendCause = 'other'): number {
-    if (sent === 0) return network;
+  /** Returns the network with a node's sent messages added, or `OVER_MESSAGE_LIMIT`. */
+  addMessages(network: NetworkId, sent: MessageListId, cause: SendCause = 'other'): NetworkId {
+    if (sent === NO_MESSAGES) return network;
     // The cache stores only nonnegative integers, so values are offset by one.
     const cache = this.#addCache[cause];
     const cached = cache.get(network, sent);
@@ -153,12 +154,14 @@ export class NetworkModel {
       this.#sent.appendTo([], sent),
       cause,
     );
-    return cache.add(network, sent, messages ? this.#sortAndIntern(messages) + 1 : 0) - 1;
+    const next = messages ? this.#sortAndIntern(messages) : OVER_MESSAGE_LIMIT;
+    cache.add(network, sent, next + 1);
+    return next;
   }
 
   /** Returns the ID of the network that holds these messages, which must be in send order. */
-  intern(messages: readonly number[]): number {
-    const isLast = (message: number, position: number) =>
+  intern(messages: readonly EventId[]): NetworkId {
+    const isLast = (message: EventId, position: number) =>
       !messages
         .slice(position + 1)
         .some((later) => this.#getLink(later) === this.#getLink(message));
@@ -166,7 +169,7 @@ export class NetworkModel {
   }
 
   /** Returns the messages of a network after `sent` has reused some of their request IDs. */
-  #expireIds(network: number, sent: number): number[] {
+  #expireIds(network: NetworkId, sent: MessageListId): EventId[] {
     const before = this.copyMessages(network);
     const after = this.#expireReusedIds?.(before, sent) ?? before;
     if (after === before || !this.#isBounded()) return after;
@@ -181,10 +184,10 @@ export class NetworkModel {
     return limited;
   }
 
-  #getRemainingMessages(network: number, position: number): number[] {
+  #getRemainingMessages(network: NetworkId, position: number): EventId[] {
     const messages = this.copyMessages(network);
     if (this.#links !== 'latest') return messages.toSpliced(position, 1);
-    const link = this.#getLink(messages[position] as number);
+    const link = this.#getLink(messages[position]!);
     return messages.filter((message, index) => index > position || this.#getLink(message) !== link);
   }
 
@@ -192,7 +195,7 @@ export class NetworkModel {
    * Returns the in-flight messages after more are sent, or `undefined` if that exceeds the limit on
    * identical messages.
    */
-  #merge(before: number[], added: number[], cause: SendCause): number[] | undefined {
+  #merge(before: EventId[], added: EventId[], cause: SendCause): EventId[] | undefined {
     if (this.areSets) return [...new Set([...before, ...added])];
     if (this.#links === 'latest') {
       const links = new Set(added.map((message) => this.#getLink(message)));
@@ -200,7 +203,7 @@ export class NetworkModel {
     }
     if (!(this.#links === 'stubborn' || this.#isBounded()) || cause === 'client')
       return [...before, ...added];
-    const countEquivalent = (messages: readonly number[], message: number) =>
+    const countEquivalent = (messages: readonly EventId[], message: EventId) =>
       messages.filter((other) => this.#getMessageClass(other) === this.#getMessageClass(message))
         .length;
     const isStubborn = this.#links === 'stubborn';
@@ -222,7 +225,7 @@ export class NetworkModel {
   }
 
   /** Sorts `messages` in place and returns the ID of their network. */
-  #sortAndIntern(messages: number[]): number {
+  #sortAndIntern(messages: EventId[]): NetworkId {
     const getLink = this.#getLink;
     sortInPlace(messages, this.isOrdered ? (a, b) => getLink(a) - getLink(b) : subtract);
     return this.#networks.intern(messages);

@@ -1,7 +1,8 @@
-import type { TransitionFunction } from '../model/transition-function.ts';
+import { type EventId, NO_MESSAGES } from '../model/ids.ts';
 import { changesNothing, type TraceStep } from '../model/node-transition.ts';
-import type { NetworkModel } from './network-model.ts';
+import type { TransitionFunction } from '../model/transition-function.ts';
 import { type ClusterState, getNetwork, getNodeStates, setNetwork } from './cluster-state.ts';
+import type { NetworkModel } from './network-model.ts';
 
 /**
  * The reduction for stubborn links, which retransmit a message until it has an effect. If a
@@ -13,8 +14,8 @@ export class StubbornLinks {
   readonly #transitions: TransitionFunction;
   readonly #networks: NetworkModel;
 
-  constructor(behavior: TransitionFunction, networks: NetworkModel) {
-    this.#transitions = behavior;
+  constructor(transitions: TransitionFunction, networks: NetworkModel) {
+    this.#transitions = transitions;
     this.#networks = networks;
   }
 
@@ -27,18 +28,18 @@ export class StubbornLinks {
 
   /** Completes a trace by inserting the deliveries whose automatic replies the trace uses. */
   completeTrace(steps: readonly TraceStep[], start: ClusterState): TraceStep[] {
-    const behavior = this.#transitions;
+    const transitions = this.#transitions;
     const states = getNodeStates(start).slice();
     const waiting = [...this.#networks.getMessages(getNetwork(start))];
-    const deliveries: { event: number; replies?: number[] }[] = [];
+    const deliveries: { event: EventId; replies?: number[] }[] = [];
     for (const { event, kind } of steps) {
       deliveries.push(...this.#appendReplies(waiting, states), { event });
       const position = waiting.indexOf(event);
       if (position !== -1 && kind !== 'duplicate') waiting.splice(position, 1);
-      const node = behavior.getTargetNode(event);
-      const { next, sent } = behavior.getTransition(event, states[node] as number);
+      const node = transitions.getTargetNode(event);
+      const { next, sent } = transitions.getTransition(states[node]!, event);
       states[node] = next;
-      waiting.push(...behavior.sent.getTuple(sent));
+      waiting.push(...transitions.sent.getTuple(sent));
     }
     const needed = new Set<number>();
     const neededDeliveries = deliveries.toReversed().filter(({ event, replies }) => {
@@ -55,22 +56,22 @@ export class StubbornLinks {
    * Converts events to trace steps. If a message is delivered more often than it was sent, marks an
    * earlier delivery as duplicated.
    */
-  #markDuplicates(events: readonly number[], start: ClusterState): TraceStep[] {
-    const behavior = this.#transitions;
+  #markDuplicates(events: readonly EventId[], start: ClusterState): TraceStep[] {
+    const transitions = this.#transitions;
     const states = getNodeStates(start).slice();
     const waiting = [...this.#networks.getMessages(getNetwork(start))];
     const steps = events.map((event): TraceStep => ({ event, kind: 'normal' }));
     for (const [index, { event }] of steps.entries()) {
       const position = waiting.indexOf(event);
       if (position !== -1) waiting.splice(position, 1);
-      else if (behavior.isFromNode(event)) {
+      else if (transitions.isFromNode(event)) {
         const earlier = steps.slice(0, index).findLast((step) => step.event === event);
         if (earlier) earlier.kind = 'duplicate';
       }
-      const node = behavior.getTargetNode(event);
-      const { next, sent } = behavior.getTransition(event, states[node] as number);
+      const node = transitions.getTargetNode(event);
+      const { next, sent } = transitions.getTransition(states[node]!, event);
       states[node] = next;
-      waiting.push(...behavior.sent.getTuple(sent));
+      waiting.push(...transitions.sent.getTuple(sent));
     }
     return steps;
   }
@@ -80,21 +81,21 @@ export class StubbornLinks {
    *
    * @returns the messages that triggered new replies, each with those replies
    */
-  #appendReplies(waiting: number[], states: Int32Array): { event: number; replies: number[] }[] {
-    const behavior = this.#transitions;
-    const triggers: { event: number; replies: number[] }[] = [];
-    const inFlightClasses = new Set(waiting.map((message) => behavior.getMessageClass(message)));
+  #appendReplies(waiting: EventId[], states: Int32Array): { event: EventId; replies: number[] }[] {
+    const transitions = this.#transitions;
+    const triggers: { event: EventId; replies: number[] }[] = [];
+    const inFlightClasses = new Set(waiting.map((message) => transitions.getMessageClass(message)));
     // The loop also visits appended replies, because they can trigger further replies.
     for (const event of waiting) {
-      const state = states[behavior.getTargetNode(event)] as number;
-      const transition = behavior.getTransition(event, state);
-      if (transition.sent === 0 || !changesNothing(transition, state)) continue;
-      const replies = behavior.sent
+      const state = states[transitions.getTargetNode(event)]!;
+      const transition = transitions.getTransition(state, event);
+      if (transition.sent === NO_MESSAGES || !changesNothing(transition, state)) continue;
+      const replies = transitions.sent
         .appendTo([], transition.sent)
-        .filter((message) => !inFlightClasses.has(behavior.getMessageClass(message)));
+        .filter((message) => !inFlightClasses.has(transitions.getMessageClass(message)));
       if (replies.length > 0) triggers.push({ event, replies });
       waiting.push(...replies);
-      for (const message of replies) inFlightClasses.add(behavior.getMessageClass(message));
+      for (const message of replies) inFlightClasses.add(transitions.getMessageClass(message));
     }
     return triggers;
   }

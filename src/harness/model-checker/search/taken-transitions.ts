@@ -1,5 +1,6 @@
-import type { TransitionFunction } from '../model/transition-function.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
+import type { EventId, NodeStateId } from '../model/ids.ts';
+import type { TransitionFunction } from '../model/transition-function.ts';
 import { PairCache } from './interning.ts';
 
 /**
@@ -10,32 +11,32 @@ import { PairCache } from './interning.ts';
  * IDs in its event permuted.
  */
 export class TakenTransitions {
-  readonly #behavior: TransitionFunction;
+  readonly #transitions: TransitionFunction;
   /** The events that changed a state, by the state's ID or, under symmetry, by its fingerprint. */
   readonly #events = new Map<number, number[]>();
   /** The number of entries of `TransitionFunction.taken` that are in `#events`. */
   #indexedCount = 0;
   readonly #permutedEvents = new PairCache();
 
-  constructor(behavior: TransitionFunction) {
-    this.#behavior = behavior;
+  constructor(transitions: TransitionFunction) {
+    this.#transitions = transitions;
   }
 
   /** Returns the states that a node can reach from `state` in one step. */
-  getSuccessors(state: number, canKill: boolean): number[] {
-    const behavior = this.#behavior;
-    const { taken, states } = behavior;
+  getSuccessors(state: NodeStateId, canKill: boolean): NodeStateId[] {
+    const transitions = this.#transitions;
+    const { taken, states } = transitions;
     for (; this.#indexedCount < taken.length; this.#indexedCount++) {
       const { from, event } = taken[this.#indexedCount]!;
       getOrAdd(this.#events, states[from]!.fingerprints?.[0] ?? from, () => []).push(event);
     }
     return this.#getEvents(state)
-      .filter((event) => canKill || behavior.getEventKind(event) !== 'kill')
-      .map((event) => behavior.computeTransition(event, state).next);
+      .filter((event) => canKill || transitions.getEventKind(event) !== 'kill')
+      .map((event) => transitions.computeTransition(state, event).next);
   }
 
-  #getEvents(state: number): number[] {
-    const { symmetry, states } = this.#behavior;
+  #getEvents(state: NodeStateId): EventId[] {
+    const { symmetry, states } = this.#transitions;
     if (!symmetry) return this.#events.get(state) ?? [];
     const events = symmetry.allowed.flatMap((permutation) =>
       (this.#events.get(states[state]!.fingerprints![permutation]!) ?? []).map((event) =>
@@ -45,15 +46,15 @@ export class TakenTransitions {
     return [...new Set(events)];
   }
 
-  #undoPermutation(event: number, permutation: number): number {
+  #undoPermutation(event: EventId, permutation: number): EventId {
     const known = this.#permutedEvents.get(event, permutation);
     if (known !== undefined) return known;
-    const behavior = this.#behavior;
-    const symmetry = behavior.symmetry!;
+    const transitions = this.#transitions;
+    const symmetry = transitions.symmetry!;
     const inverse = symmetry.invert(permutation);
-    const permuted = behavior.internEvent(
-      symmetry.permuteNode(behavior.getTargetNode(event), inverse),
-      symmetry.permuteJson(behavior.getEvent(event), inverse),
+    const permuted = transitions.internEvent(
+      symmetry.permuteNode(transitions.getTargetNode(event), inverse),
+      symmetry.permuteJson(transitions.getEvent(event), inverse),
     );
     return this.#permutedEvents.add(event, permutation, permuted);
   }
