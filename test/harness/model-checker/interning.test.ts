@@ -1,5 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { NetworkModel } from '../../../src/harness/model-checker/search/network-model.ts';
+import {
+  LINK_RULES,
+  NetworkModel,
+} from '../../../src/harness/model-checker/search/network-model.ts';
 import { PairCache, TupleInterner } from '../../../src/harness/model-checker/search/interning.ts';
 
 const range = (length: number) => Array.from({ length }, (_, index) => index);
@@ -31,7 +34,7 @@ describe.each([6, 100])('NetworkModel with %i messages', (count) => {
   const sent = range(count).toReversed();
   const sortOn = (links: 'ordered' | 'unordered') => {
     const networks = new NetworkModel({
-      links,
+      links: LINK_RULES[links],
       sent: new TupleInterner(),
       getLink: (message) => message % 2,
     });

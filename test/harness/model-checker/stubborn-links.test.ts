@@ -1,5 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { AnyStateMachine } from 'xstate';
+import { LINK_RULES } from '../../../src/harness/model-checker/search/network-model.ts';
 import { StubbornLinks } from '../../../src/harness/model-checker/search/stubborn-links.ts';
 import { some } from '../../support/runs.ts';
 import { abd } from './models/abd.ts';
@@ -29,7 +30,13 @@ it.each(some(models, 1))(
       links: 'unordered' | 'stubborn',
       stubbornLinks?: typeof StubbornLinks,
     ) => {
-      const search = searchAll(transitions, nodes, links, createIdleClients, stubbornLinks);
+      const search = searchAll(
+        transitions,
+        nodes,
+        LINK_RULES[links],
+        createIdleClients,
+        stubbornLinks,
+      );
       return Array.from({ length: search.count }, (_, number) =>
         getNodeStates(search.read(number)).join(),
       );

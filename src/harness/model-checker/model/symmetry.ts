@@ -8,7 +8,7 @@ import {
 } from '../../cluster/simulated-node/serialize-state.ts';
 import type { Random } from '../../cluster/time/random.ts';
 import { StringInterner } from '../search/interning.ts';
-import type { NetworkModel } from '../search/network-model.ts';
+import type { LinkRules } from '../search/network-model.ts';
 import { type EventId, type HistoryId, parseNodeIndex, toLinkId, toNodeId } from './ids.ts';
 import { permuteRequestIds } from './request-ids.ts';
 
@@ -32,8 +32,7 @@ interface NumberedCluster {
   nodes: readonly PermutedFingerprints[];
   messages: Int32Array;
   getMessage: (message: EventId) => Message;
-  /** Whether message order matters, and whether equal messages count only once. */
-  links: Pick<NetworkModel, 'isOrdered' | 'areSets'>;
+  links: LinkRules;
   history: HistoryId;
   /** Returns the contents of a client history, with nodes identified by their ID strings. */
   describeHistory: ((history: HistoryId) => unknown) | undefined;
@@ -169,7 +168,7 @@ export class Symmetry {
       } else {
         waiting = messages.map((message) => getFingerprint(message, permutation)).toSorted();
       }
-      if (links.areSets)
+      if (links.keepsDelivered)
         waiting = waiting.filter((fingerprint, position) => fingerprint !== waiting[position + 1]);
       const key = Int32Array.from([
         faultCounts,

@@ -2,13 +2,35 @@ import type { Bounds } from '../bounds.ts';
 import { type EventId, type MessageListId, NO_MESSAGES, type NetworkId } from '../model/ids.ts';
 import { PairCache, TupleInterner } from './interning.ts';
 
-/**
- * The link semantics: the values of `--links`, plus two that match other model checkers. On
- * `lasting` links, a message can be delivered any number of times, as in typical TLA+
- * specifications. On `patient` links, a message stays in flight until its delivery has an effect,
- * as in Stateright.
- */
-export type LinkSemantics = Bounds['links'] | 'lasting' | 'patient';
+/** How links treat the messages in flight. */
+export interface LinkRules {
+  /** Whether the order of messages on a link matters. */
+  isOrdered: boolean;
+  /** Whether a message stays in flight after every delivery, so identical messages count as one. */
+  keepsDelivered: boolean;
+  /** Whether a message stays in flight after a delivery that has no effect. */
+  keepsIgnored: boolean;
+  /** Whether the messages of a transition replace the earlier messages on their links. */
+  keepsOnlyLatest: boolean;
+  /** Whether links resend messages by themselves. See `StubbornLinks`. */
+  isStubborn: boolean;
+}
+
+const UNORDERED: LinkRules = {
+  isOrdered: false,
+  keepsDelivered: false,
+  keepsIgnored: false,
+  keepsOnlyLatest: false,
+  isStubborn: false,
+};
+
+/** The rules for each value of `--links`. */
+export const LINK_RULES: Record<Bounds['links'], LinkRules> = {
+  unordered: UNORDERED,
+  ordered: { ...UNORDERED, isOrdered: true },
+  latest: { ...UNORDERED, isOrdered: true, keepsOnlyLatest: true },
+  stubborn: { ...UNORDERED, keepsIgnored: true, isStubborn: true },
+};
 
 /**
  * The kind of event that made a node send a message. A `repeating timer` left the node's state
@@ -26,7 +48,7 @@ export const MAX_IDENTICAL_MESSAGES = 2;
 export const OVER_MESSAGE_LIMIT: NetworkId = -1;
 
 interface NetworkModelOptions {
-  links: LinkSemantics;
+  links: LinkRules;
   /** The interned lists of messages that nodes send in one transition. */
   sent: TupleInterner;
   /** Returns the ID of a message's link. */
@@ -57,7 +79,7 @@ export class NetworkModel {
   hasMerged = false;
   /** Whether the limit on identical messages excluded a state from the search. */
   hasHitMessageLimit = false;
-  readonly #links: LinkSemantics;
+  readonly links: LinkRules;
   readonly #sent: TupleInterner;
   readonly #getLink: (message: EventId) => number;
   readonly #getMessageClass: (message: EventId) => number;
@@ -75,7 +97,7 @@ export class NetworkModel {
 
   constructor(options: NetworkModelOptions) {
     const { links, sent, getLink, getMessageClass, isBounded, allowsLossyMerges = true } = options;
-    this.#links = links;
+    this.links = links;
     this.#sent = sent;
     this.#getLink = getLink;
     this.#getMessageClass = getMessageClass ?? ((message) => message);
@@ -83,21 +105,6 @@ export class NetworkModel {
     this.#isBounded = isBounded ?? (() => false);
     this.#allowsLossyMerges = allowsLossyMerges;
     this.#networks.intern([]);
-  }
-
-  /** Whether the order of messages on a link matters. */
-  get isOrdered(): boolean {
-    return this.#links === 'ordered' || this.#links === 'latest';
-  }
-
-  /** Whether identical messages count as one. */
-  get areSets(): boolean {
-    return this.#links === 'lasting';
-  }
-
-  /** Whether a message whose delivery has no effect stays in flight. */
-  get repeats(): boolean {
-    return this.#links === 'stubborn' || this.#links === 'patient';
   }
 
   /** Returns the in-flight messages of a network, without copying them. */
@@ -118,14 +125,14 @@ export class NetworkModel {
    */
   isNext(messages: Int32Array, position: number): boolean {
     const [before, message] = [messages[position - 1], messages[position]!];
-    if (before === undefined || this.#links === 'latest') return true;
-    if (this.#links !== 'ordered') return before !== message;
+    if (before === undefined || this.links.keepsOnlyLatest) return true;
+    if (!this.links.isOrdered) return before !== message;
     return this.#getLink(before) !== this.#getLink(message);
   }
 
   /** Returns the network after the message at `position` is delivered or lost. */
   removeMessage(network: NetworkId, position: number): NetworkId {
-    if (this.#links === 'lasting') return network;
+    if (this.links.keepsDelivered) return network;
     const cached = this.#removeCache.get(network, position);
     if (cached !== undefined) return cached;
     const remaining = this.#sortAndIntern(this.#getRemainingMessages(network, position));
@@ -137,7 +144,7 @@ export class NetworkModel {
    * flight.
    */
   duplicateMessage(network: NetworkId, position: number): NetworkId {
-    if (this.#links !== 'latest') return network;
+    if (!this.links.keepsOnlyLatest) return network;
     const message = this.getMessages(network)[position]!;
     return this.#sortAndIntern([message, ...this.#getRemainingMessages(network, position)]);
   }
@@ -165,7 +172,9 @@ export class NetworkModel {
       !messages
         .slice(position + 1)
         .some((later) => this.#getLink(later) === this.#getLink(message));
-    return this.#sortAndIntern(this.#links === 'latest' ? messages.filter(isLast) : [...messages]);
+    return this.#sortAndIntern(
+      this.links.keepsOnlyLatest ? messages.filter(isLast) : [...messages],
+    );
   }
 
   /** Returns the messages of a network after `sent` has reused some of their request IDs. */
@@ -186,7 +195,7 @@ export class NetworkModel {
 
   #getRemainingMessages(network: NetworkId, position: number): EventId[] {
     const messages = this.copyMessages(network);
-    if (this.#links !== 'latest') return messages.toSpliced(position, 1);
+    if (!this.links.keepsOnlyLatest) return messages.toSpliced(position, 1);
     const link = this.#getLink(messages[position]!);
     return messages.filter((message, index) => index > position || this.#getLink(message) !== link);
   }
@@ -196,19 +205,23 @@ export class NetworkModel {
    * identical messages.
    */
   #merge(before: EventId[], added: EventId[], cause: SendCause): EventId[] | undefined {
-    if (this.areSets) return [...new Set([...before, ...added])];
-    if (this.#links === 'latest') {
+    if (this.links.keepsDelivered) return [...new Set([...before, ...added])];
+    if (this.links.keepsOnlyLatest) {
       const links = new Set(added.map((message) => this.#getLink(message)));
       return [...before.filter((message) => !links.has(this.#getLink(message))), ...added];
     }
-    if (!(this.#links === 'stubborn' || this.#isBounded()) || cause === 'client')
-      return [...before, ...added];
+    const isLimited = (this.links.isStubborn || this.#isBounded()) && cause !== 'client';
+    return isLimited ? this.#mergeWithinLimit(before, added, cause) : [...before, ...added];
+  }
+
+  #mergeWithinLimit(before: EventId[], added: EventId[], cause: SendCause): EventId[] | undefined {
+    const { isOrdered, isStubborn } = this.links;
     const countEquivalent = (messages: readonly EventId[], message: EventId) =>
       messages.filter((other) => this.#getMessageClass(other) === this.#getMessageClass(message))
         .length;
-    const isStubborn = this.#links === 'stubborn';
+    // If the sender will repeat a message, one copy in flight is enough.
     const isRepeated =
-      (cause === 'repeating timer' && (this.#allowsLossyMerges || this.#links !== 'ordered')) ||
+      (cause === 'repeating timer' && (this.#allowsLossyMerges || !isOrdered)) ||
       (cause === 'timer' && this.#allowsLossyMerges && isStubborn);
     const fresh = added.filter((message, position) => {
       const waiting = countEquivalent(before, message);
@@ -227,7 +240,7 @@ export class NetworkModel {
   /** Sorts `messages` in place and returns the ID of their network. */
   #sortAndIntern(messages: EventId[]): NetworkId {
     const getLink = this.#getLink;
-    sortInPlace(messages, this.isOrdered ? (a, b) => getLink(a) - getLink(b) : subtract);
+    sortInPlace(messages, this.links.isOrdered ? (a, b) => getLink(a) - getLink(b) : subtract);
     return this.#networks.intern(messages);
   }
 }

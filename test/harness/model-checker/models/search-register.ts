@@ -2,26 +2,32 @@ import type { AnyStateMachine } from 'xstate';
 import { linKvWorkload } from '../../../../src/harness/workloads/builtin/lin-kv.ts';
 import type { TransitionFunction } from '../../../../src/harness/model-checker/model/transition-function.ts';
 import { ClientHistories } from '../../../../src/harness/model-checker/properties/client-histories.ts';
-import type { LinkSemantics } from '../../../../src/harness/model-checker/search/network-model.ts';
+import {
+  LINK_RULES,
+  type LinkRules,
+} from '../../../../src/harness/model-checker/search/network-model.ts';
 import type { StateSearch } from '../../../../src/harness/model-checker/search/state-search.ts';
 import { createTransitionFunction, searchAll } from './search-all.ts';
+
+/** A message stays in flight until its delivery has an effect, as in Stateright. */
+const PATIENT_LINKS: LinkRules = { ...LINK_RULES.unordered, keepsIgnored: true };
 
 /**
  * Explores a replicated register with two clients, as Stateright's tests do.
  *
- * @param links With `patient`, delivering an ignored message is not a step, as in Stateright.
+ * @param links A value of `--links` to use instead of `PATIENT_LINKS`.
  * @returns The search and the checker's findings for all histories.
  */
 export function searchRegister(
   machine: AnyStateMachine,
   servers: number,
-  links: LinkSemantics = 'patient',
+  links?: keyof typeof LINK_RULES,
 ): { search: StateSearch; findings: unknown[] } {
   let histories: ClientHistories | undefined;
   const search = searchAll(
     createTransitionFunction(machine, servers + 2),
     servers + 2,
-    links,
+    links ? LINK_RULES[links] : PATIENT_LINKS,
     (transitions) => {
       const recorder = (histories = createHistories(transitions, servers));
       const getOperationIndex = (node: number, type: string) =>
