@@ -38,7 +38,7 @@ function findMismatch(testCase: TestCase): string | undefined {
   const Node = testCase.SearchedNode ?? ModelNode;
   const create = (index: number) => {
     const init = { type: 'init', msg_id: 1, node_id: ids[index], node_ids: ids };
-    return new Node(ids[index] as string, index + 1, program, [init]);
+    return new Node({ id: ids[index] as string, seed: index + 1, program, setupRequests: [init] });
   };
   const transitions = new TransitionFunction(create, testCase.view, testCase.countsTime);
   const random = Random.fromSeed(1);
@@ -53,9 +53,9 @@ function findMismatch(testCase: TestCase): string | undefined {
       const [node, state] = [nodes[index] as ModelNode, states[index] as number];
       const number = transitions.internEvent(index, event);
       const cached = transitions.getTransition(state, number);
-      const messages = node.handle(event);
-      const real = transitions.recordTransition(node, messages, state, number);
-      inFlight.push(...messages.filter(({ dest }) => dest.startsWith('n')));
+      const result = node.handle(event);
+      const real = transitions.recordTransition(node, { state, event: number, result });
+      inFlight.push(...result.sent.filter(({ dest }) => dest.startsWith('n')));
       states[index] = cached.next;
       const serialize = ({ next, sent, clientReplies }: NodeTransition) =>
         JSON.stringify([next, sent, clientReplies]);

@@ -52,7 +52,7 @@ export class NaiveNodes {
     const { node, events } = this.getState(key);
     const modelNode = this.#create(node);
     for (const earlier of events) modelNode.handle(earlier);
-    const sent = modelNode.handle(event);
+    const { sent } = modelNode.handle(event);
     const transition = { next: this.#add(node, [...events, event], modelNode), sent };
     this.#transitions.set(id, transition);
     return transition;
