@@ -19,7 +19,7 @@ export function findRejectedMessages(
 ): string[] {
   const byType = new Map<string, string>();
   for (const event of transitions.sentMessages) {
-    const message = transitions.getMessage(event);
+    const message = transitions.events.getMessage(event);
     const { src, dest, body } = message;
     // A reply goes to the requester without being decoded.
     if (body.in_reply_to !== undefined || byType.has(body.type)) continue;

@@ -27,11 +27,11 @@ export function findUnboundedCounter(
     .map((_, offset) => transitions.getEventsLeadingTo(first + offset));
   const longest = traces.reduce((best, trace) => (trace.length > best.length ? trace : best), []);
   if (longest.length === 0) return undefined;
-  const node = create(transitions.getTargetNode(longest[0]!));
+  const node = create(transitions.events.getTargetNode(longest[0]!));
   const lastValues = new Map<string, number>();
   const increases = new Map<string, number>();
   for (const event of longest) {
-    node.handle(transitions.getEvent(event));
+    node.handle(transitions.events.get(event));
     for (const [name, number] of collectNumbers(node.snapshot?.context)) {
       const before = lastValues.get(name) ?? number;
       lastValues.set(name, number);

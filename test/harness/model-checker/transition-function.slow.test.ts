@@ -51,7 +51,7 @@ function findMismatch(testCase: TestCase): string | undefined {
     const applyEvent = (index: number, event: NodeEvent): boolean => {
       trace.push(`n${index}: ${JSON.stringify(event)}`);
       const [node, state] = [nodes[index] as ModelNode, states[index] as number];
-      const number = transitions.internEvent(index, event);
+      const number = transitions.events.intern(index, event);
       const cached = transitions.getTransition(state, number);
       const result = node.handle(event);
       const real = transitions.recordTransition(node, { state, event: number, result });

@@ -8,6 +8,8 @@ type Id<Kind> = number & { readonly idKind?: Kind };
 
 /** The local state of one node. */
 export type NodeStateId = Id<'node state'>;
+/** What the view shows of one node. */
+export type ViewId = Id<'view'>;
 /** An input to one node. The ID of a message is the ID of its delivery event. */
 export type EventId = Id<'event'>;
 /** The messages that a node sends to other nodes in one transition. */
@@ -17,6 +19,8 @@ export type NetworkId = Id<'network'>;
 /** The status of every client operation. */
 export type HistoryId = Id<'history'>;
 
+/** Stands for the view of a node that is stopped or has no view yet. */
+export const NO_VIEW_ID: ViewId = 0;
 export const NO_MESSAGES: MessageListId = 0;
 export const EMPTY_HISTORY: HistoryId = 0;
 

@@ -36,10 +36,10 @@ export class StubbornLinks {
       deliveries.push(...this.#appendReplies(waiting, states), { event });
       const position = waiting.indexOf(event);
       if (position !== -1 && kind !== 'duplicate') waiting.splice(position, 1);
-      const node = transitions.getTargetNode(event);
+      const node = transitions.events.getTargetNode(event);
       const { next, sent } = transitions.getTransition(states[node]!, event);
       states[node] = next;
-      waiting.push(...transitions.sent.getTuple(sent));
+      waiting.push(...transitions.events.messageLists.getTuple(sent));
     }
     const needed = new Set<number>();
     const neededDeliveries = deliveries.toReversed().filter(({ event, replies }) => {
@@ -64,14 +64,14 @@ export class StubbornLinks {
     for (const [index, { event }] of steps.entries()) {
       const position = waiting.indexOf(event);
       if (position !== -1) waiting.splice(position, 1);
-      else if (transitions.isFromNode(event)) {
+      else if (transitions.events.isFromNode(event)) {
         const earlier = steps.slice(0, index).findLast((step) => step.event === event);
         if (earlier) earlier.kind = 'duplicate';
       }
-      const node = transitions.getTargetNode(event);
+      const node = transitions.events.getTargetNode(event);
       const { next, sent } = transitions.getTransition(states[node]!, event);
       states[node] = next;
-      waiting.push(...transitions.sent.getTuple(sent));
+      waiting.push(...transitions.events.messageLists.getTuple(sent));
     }
     return steps;
   }
@@ -84,18 +84,23 @@ export class StubbornLinks {
   #appendReplies(waiting: EventId[], states: Int32Array): { event: EventId; replies: number[] }[] {
     const transitions = this.#transitions;
     const triggers: { event: EventId; replies: number[] }[] = [];
-    const inFlightClasses = new Set(waiting.map((message) => transitions.getMessageClass(message)));
+    const inFlightClasses = new Set(
+      waiting.map((message) => transitions.equivalence.getMessageClass(message)),
+    );
     // The loop also visits appended replies, because they can trigger further replies.
     for (const event of waiting) {
-      const state = states[transitions.getTargetNode(event)]!;
+      const state = states[transitions.events.getTargetNode(event)]!;
       const transition = transitions.getTransition(state, event);
       if (transition.sent === NO_MESSAGES || !changesNothing(transition, state)) continue;
-      const replies = transitions.sent
+      const replies = transitions.events.messageLists
         .appendTo([], transition.sent)
-        .filter((message) => !inFlightClasses.has(transitions.getMessageClass(message)));
+        .filter(
+          (message) => !inFlightClasses.has(transitions.equivalence.getMessageClass(message)),
+        );
       if (replies.length > 0) triggers.push({ event, replies });
       waiting.push(...replies);
-      for (const message of replies) inFlightClasses.add(transitions.getMessageClass(message));
+      for (const message of replies)
+        inFlightClasses.add(transitions.equivalence.getMessageClass(message));
     }
     return triggers;
   }

@@ -31,7 +31,7 @@ export class TakenTransitions {
       getOrAdd(this.#events, states[from]!.fingerprints?.[0] ?? from, () => []).push(event);
     }
     return this.#getEvents(state)
-      .filter((event) => canKill || transitions.getEventKind(event) !== 'kill')
+      .filter((event) => canKill || transitions.events.getKind(event) !== 'kill')
       .map((event) => transitions.computeTransition(state, event).next);
   }
 
@@ -52,9 +52,9 @@ export class TakenTransitions {
     const transitions = this.#transitions;
     const symmetry = transitions.symmetry!;
     const inverse = symmetry.invert(permutation);
-    const permuted = transitions.internEvent(
-      symmetry.permuteNode(transitions.getTargetNode(event), inverse),
-      symmetry.permuteJson(transitions.getEvent(event), inverse),
+    const permuted = transitions.events.intern(
+      symmetry.permuteNode(transitions.events.getTargetNode(event), inverse),
+      symmetry.permuteJson(transitions.events.get(event), inverse),
     );
     return this.#permutedEvents.add(event, permutation, permuted);
   }

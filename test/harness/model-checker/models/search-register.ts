@@ -36,16 +36,16 @@ export function searchRegister(
         getEnabledRequests: () => [],
         getNextHistory: (before, event, outcome) => {
           let history = before;
-          const received = transitions.getEvent(event);
-          const node = transitions.getTargetNode(event);
+          const received = transitions.events.get(event);
+          const node = transitions.events.getTargetNode(event);
           if ('body' in received && node >= servers) {
             const { type, value } = received.body;
             const reply = type === 'value' ? { type: 'read_ok', value } : { type: 'write_ok' };
             const client = `c${getOperationIndex(node, type)}`;
             history = recorder.recordReply(history, client, { ...reply, in_reply_to: 1 });
           }
-          for (const message of transitions.sent.getTuple(outcome.sent)) {
-            const { src, body } = transitions.getMessage(message);
+          for (const message of transitions.events.messageLists.getTuple(outcome.sent)) {
+            const { src, body } = transitions.events.getMessage(message);
             const client = Number(src.slice(1));
             if (client >= servers)
               history = recorder.recordRequest(
