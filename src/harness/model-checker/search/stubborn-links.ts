@@ -4,6 +4,12 @@ import type { TransitionFunction } from '../model/transition-function.ts';
 import { type ClusterState, getNetwork, getNodeStates, setNetwork } from './cluster-state.ts';
 import type { NetworkModel } from './network-model.ts';
 
+/** A delivery that isn't a step of the search, because its only effect is its replies. */
+interface AutomaticDelivery {
+  event: EventId;
+  replies: EventId[];
+}
+
 /**
  * The reduction for stubborn links, which retransmit a message until it has an effect. If a
  * delivery leaves the receiver unchanged, the receiver's replies are added to the network
@@ -28,28 +34,14 @@ export class StubbornLinks {
 
   /** Completes a trace by inserting the deliveries whose automatic replies the trace uses. */
   completeTrace(steps: readonly TraceStep[], start: ClusterState): TraceStep[] {
-    const transitions = this.#transitions;
     const states = getNodeStates(start).slice();
-    const waiting = [...this.#networks.getMessages(getNetwork(start))];
-    const deliveries: { event: EventId; replies?: number[] }[] = [];
-    for (const { event, kind } of steps) {
-      deliveries.push(...this.#appendReplies(waiting, states), { event });
-      const position = waiting.indexOf(event);
-      if (position !== -1 && kind !== 'duplicate') waiting.splice(position, 1);
-      const node = transitions.events.getTargetNode(event);
-      const { next, sent } = transitions.getTransition(states[node]!, event);
-      states[node] = next;
-      waiting.push(...transitions.events.messageLists.getTuple(sent));
+    const waiting = this.#networks.copyMessages(getNetwork(start));
+    const candidates: (TraceStep | AutomaticDelivery)[] = [];
+    for (const step of steps) {
+      candidates.push(...this.#appendReplies(waiting, states), step);
+      this.#applyStep(states, waiting, step);
     }
-    const needed = new Set<number>();
-    const neededDeliveries = deliveries.toReversed().filter(({ event, replies }) => {
-      if (replies?.filter((reply) => needed.delete(reply)).length === 0) return false;
-      return needed.add(event);
-    });
-    return this.#markDuplicates(
-      neededDeliveries.toReversed().map(({ event }) => event),
-      start,
-    );
+    return this.#markDuplicates(selectNeededEvents(candidates), start);
   }
 
   /**
@@ -57,51 +49,69 @@ export class StubbornLinks {
    * earlier delivery as duplicated.
    */
   #markDuplicates(events: readonly EventId[], start: ClusterState): TraceStep[] {
-    const transitions = this.#transitions;
     const states = getNodeStates(start).slice();
-    const waiting = [...this.#networks.getMessages(getNetwork(start))];
-    const steps = events.map((event): TraceStep => ({ event, kind: 'normal' }));
-    for (const [index, { event }] of steps.entries()) {
-      const position = waiting.indexOf(event);
-      if (position !== -1) waiting.splice(position, 1);
-      else if (transitions.events.isFromNode(event)) {
-        const earlier = steps.slice(0, index).findLast((step) => step.event === event);
+    const waiting = this.#networks.copyMessages(getNetwork(start));
+    const steps: TraceStep[] = [];
+    for (const event of events) {
+      if (this.#transitions.events.isFromNode(event) && !waiting.includes(event)) {
+        const earlier = steps.findLast((step) => step.event === event);
         if (earlier) earlier.kind = 'duplicate';
       }
-      const node = transitions.events.getTargetNode(event);
-      const { next, sent } = transitions.getTransition(states[node]!, event);
-      states[node] = next;
-      waiting.push(...transitions.events.messageLists.getTuple(sent));
+      const step: TraceStep = { event, kind: 'normal' };
+      steps.push(step);
+      this.#applyStep(states, waiting, step);
     }
     return steps;
+  }
+
+  /** Updates the node states and the messages in flight, in place. */
+  #applyStep(states: Int32Array, waiting: EventId[], { event, kind }: TraceStep): void {
+    const { events } = this.#transitions;
+    const position = waiting.indexOf(event);
+    if (position !== -1 && kind !== 'duplicate') waiting.splice(position, 1);
+    const node = events.getTargetNode(event);
+    const { next, sent } = this.#transitions.getTransition(states[node]!, event);
+    states[node] = next;
+    events.messageLists.appendTo(waiting, sent);
   }
 
   /**
    * Appends to `waiting` every reply that a node sends without changing its state.
    *
-   * @returns the messages that triggered new replies, each with those replies
+   * @returns the deliveries that triggered new replies
    */
-  #appendReplies(waiting: EventId[], states: Int32Array): { event: EventId; replies: number[] }[] {
-    const transitions = this.#transitions;
-    const triggers: { event: EventId; replies: number[] }[] = [];
-    const inFlightClasses = new Set(
-      waiting.map((message) => transitions.equivalence.getMessageClass(message)),
-    );
+  #appendReplies(waiting: EventId[], states: Int32Array): AutomaticDelivery[] {
+    const { events, equivalence } = this.#transitions;
+    const deliveries: AutomaticDelivery[] = [];
+    const inFlightClasses = new Set(waiting.map((message) => equivalence.getMessageClass(message)));
     // The loop also visits appended replies, because they can trigger further replies.
     for (const event of waiting) {
-      const state = states[transitions.events.getTargetNode(event)]!;
-      const transition = transitions.getTransition(state, event);
+      const state = states[events.getTargetNode(event)]!;
+      const transition = this.#transitions.getTransition(state, event);
       if (transition.sent === NO_MESSAGES || !changesNothing(transition, state)) continue;
-      const replies = transitions.events.messageLists
+      const replies = events.messageLists
         .appendTo([], transition.sent)
-        .filter(
-          (message) => !inFlightClasses.has(transitions.equivalence.getMessageClass(message)),
-        );
-      if (replies.length > 0) triggers.push({ event, replies });
+        .filter((message) => !inFlightClasses.has(equivalence.getMessageClass(message)));
+      if (replies.length > 0) deliveries.push({ event, replies });
       waiting.push(...replies);
-      for (const message of replies)
-        inFlightClasses.add(transitions.equivalence.getMessageClass(message));
+      for (const message of replies) inFlightClasses.add(equivalence.getMessageClass(message));
     }
-    return triggers;
+    return deliveries;
   }
+}
+
+/** Returns the events of all steps, and of the automatic deliveries that a later event depends on. */
+function selectNeededEvents(candidates: readonly (TraceStep | AutomaticDelivery)[]): EventId[] {
+  const selected: EventId[] = [];
+  // The selected events that no selected automatic delivery has sent.
+  const needed = new Set<EventId>();
+  for (const candidate of candidates.toReversed()) {
+    if ('replies' in candidate) {
+      if (!candidate.replies.some((reply) => needed.has(reply))) continue;
+      for (const reply of candidate.replies) needed.delete(reply);
+    }
+    needed.add(candidate.event);
+    selected.push(candidate.event);
+  }
+  return selected.toReversed();
 }
