@@ -63,7 +63,7 @@ export function searchRegister(
   const historyIds = Array.from({ length: histories?.count ?? 0 }, (_, history) => history);
   return {
     search,
-    findings: historyIds.flatMap((history) => histories?.findViolation(history) ?? []),
+    findings: historyIds.flatMap((history) => histories?.checkHistory(history) ?? []),
   };
 }
 
@@ -73,5 +73,5 @@ function createHistories(transitions: TransitionFunction, servers: number): Clie
     { f: 'write', value: [0, `value of n${node}`] },
     { f: 'read', value: [0, null] },
   ]);
-  return new ClientHistories(transitions, linKvWorkload, operations);
+  return new ClientHistories(transitions.events, linKvWorkload, operations);
 }
