@@ -1,6 +1,7 @@
 import { toPrintableText } from '../utils/format.ts';
 import type { Finding } from '../checkers/finding.ts';
 import type { Results, Verdict } from '../checkers/checker.ts';
+import { getFindingTraits, hasType } from '../checkers/finding-types.ts';
 import type { PerformanceTarget, Challenge } from './challenges.ts';
 
 /** The outcome of one test in a challenge. */
@@ -21,9 +22,6 @@ interface Assessment {
   missed: string[];
 }
 
-/** Finding types that can explain why a node stopped replying. */
-const STALL_CAUSE_TYPES = new Set(['error', 'loop', 'growing messages']);
-
 /** Decides whether a challenge passed, based on its tests' verdicts and its performance targets. */
 export function assessChallenge(
   { bounds = [] }: Pick<Challenge, 'bounds'>,
@@ -37,7 +35,7 @@ export function assessChallenge(
   );
   const findings = tests.flatMap(({ results }) => results.findings);
   const disconnections = findings
-    .filter(({ type }) => type === 'not heard')
+    .filter((finding) => hasType(finding, 'not heard'))
     .map(explainDisconnectedNode);
   const stallReasons = tests
     .flatMap(({ results }) => findStallCauses(results.findings))
@@ -72,9 +70,9 @@ export function assessChallenge(
  */
 function findStallCauses(findings: readonly Finding[]): readonly Finding[] {
   const stuck = findings.filter(
-    ({ type, strict }) => /^(silent|unserved)$/.test(type) && strict === false,
+    ({ type, strict }) => getFindingTraits(type).isDelay && strict === false,
   );
-  const cause = findings.find(({ type }) => STALL_CAUSE_TYPES.has(type));
+  const cause = findings.find(({ type }) => getFindingTraits(type).explainsStall);
   return stuck.length > 0 && cause ? [cause] : stuck;
 }
 

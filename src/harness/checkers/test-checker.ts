@@ -11,6 +11,7 @@ import {
 } from './checker.ts';
 import { formatCountedNoun } from '../utils/format.ts';
 import { type AvailabilityGoal, OperationCounter } from './operation-counter.ts';
+import { getFindingTraits } from './finding-types.ts';
 
 /** Statistics about a run that can't be derived from its history. */
 type RunStats = Pick<Results, 'net' | 'nemesis' | 'unanswered'>;
@@ -106,7 +107,7 @@ export class TestChecker {
     const isContradicted = reportedFindings.some(isContradiction);
     const reportedCauses = selectCauses(reportedFindings, causes.filter(hasOccurred));
     const comesAfter = ({ type }: Finding) =>
-      abortFinding !== undefined || (isContradicted && DELAY_FINDING_TYPES.has(type));
+      abortFinding !== undefined || (isContradicted && getFindingTraits(type).isDelay);
     // List causes before their effects, unless the test was aborted or a delay can't explain the
     // anomaly.
     const orderedFindings = [
@@ -132,12 +133,6 @@ export class TestChecker {
     };
   }
 }
-
-/**
- * Finding types for missing or late replies. They can explain missing data but not contradictory
- * replies.
- */
-const DELAY_FINDING_TYPES = new Set(['silent', 'unserved']);
 
 /** Returns whether a finding shows contradictory replies, as opposed to missing data. */
 function isContradiction({ type, maelstrom, evidence }: Finding): boolean {

@@ -1,26 +1,13 @@
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { clip } from '../../../node/wire/quote.ts';
 import { type Finding, Suspicion } from '../../checkers/finding.ts';
-
-/**
- * The finding types for protocol violations that Maelstrom tolerates, with their descriptions. The
- * remaining type, `broken rule`, ends the test.
- */
-const TOLERATED_VIOLATIONS = {
-  'not heard':
-    'Some nodes printed output that is not a valid message. Like Maelstrom, the test ignored all further output from those nodes.',
-  'wrong reply':
-    'Some replies did not match the expected schema. Maelstrom treats the outcome of those requests as indeterminate.',
-  'no question':
-    'Some nodes sent clients messages that match no request. Clients ignore these messages.',
-  'answered twice':
-    'Some nodes replied to a request more than once. Clients use only the first reply.',
-};
+import { TOLERATED_VIOLATIONS } from '../../checkers/finding-types.ts';
 
 /**
  * Creates a finding for one violation by a node. If the explanation contains an error message, that
  * message is appended to the finding's summary sentence.
  *
+ * @param type Only `broken rule` ends the test.
  * @param description The rest of a sentence that starts with "Node n0".
  * @param explanation The evidence, the likely cause, and the suggested fix.
  */
@@ -70,7 +57,7 @@ export type ProtocolWarningHandler = (node: EndpointId, finding: Finding) => voi
 /** Aggregates tolerated protocol violations into one finding per type. */
 export class ProtocolWarningCollector {
   readonly #byType = new Map(
-    Object.entries(TOLERATED_VIOLATIONS).map(([type, problem]) => [
+    Object.entries(TOLERATED_VIOLATIONS).map(([type, { problem }]) => [
       type,
       new Suspicion(type, problem, true),
     ]),

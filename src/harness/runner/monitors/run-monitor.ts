@@ -12,6 +12,7 @@ import type { Journal, Network, NetworkMessage } from '../../cluster/network/net
 import type { ProtocolWarningHandler } from '../../cluster/network/protocol-warnings.ts';
 import { type Finding, createHintFinding, Suspicion } from '../../checkers/finding.ts';
 import type { CheckerSummaryLine } from '../../checkers/checker.ts';
+import { hasType } from '../../checkers/finding-types.ts';
 import {
   getTestNodeIds,
   getNodeForProcess,
@@ -86,13 +87,14 @@ export class RunMonitor {
     network.addFault('nodes', this.#loops.disturb);
   }
 
-  readonly recordWarning: ProtocolWarningHandler = (node, { type, problem }) => {
-    if (type === 'not heard') {
+  readonly recordWarning: ProtocolWarningHandler = (node, warning) => {
+    if (hasType(warning, 'not heard')) {
       this.#areAllNodesMonitored = false;
       // The harness ignores this node's output, which already explains its silence.
       this.#unresponsiveNodes.forget(node);
     }
-    if (type === 'no question') this.#unresponsiveNodes.recordInvalidReply(node, problem);
+    if (hasType(warning, 'no question'))
+      this.#unresponsiveNodes.recordInvalidReply(node, warning.problem);
   };
 
   /** Records a reply to a client that has already timed out and disconnected. */

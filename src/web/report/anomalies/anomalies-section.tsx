@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import type { FindingDiagram } from '../../../harness/report/report-data.ts';
-import { getFindingLabel } from '../../../harness/results/summary/finding-labels.ts';
 import { CauseDiagram } from './cause-diagram.tsx';
 import { CycleGraph } from './cycle-graph.tsx';
 import { LostUpdateDiagram } from './lost-update-diagram.tsx';
@@ -9,6 +8,7 @@ import { CounterChart } from './counter-chart.tsx';
 import { OperationTimeline } from './operation-timeline.tsx';
 import { useReport } from '../report-state.ts';
 import { PropagationDiagram } from '../propagation/propagation-diagram.tsx';
+import { getFindingLabel } from '../../../harness/checkers/finding-types.ts';
 
 /** Maximum number of finding types to list before the remaining types are collapsed. */
 const MAX_VISIBLE_FINDING_TYPES = 3;

@@ -5,7 +5,7 @@ import { kafkaAnomalies } from '../../../../src/harness/checkers/kafka/kafka-ano
 import { ANOMALIES } from '../../../../src/harness/checkers/transactions/anomalies/anomaly-types.ts';
 import { MISSED_OWN_WRITE } from '../../../../src/harness/checkers/transactions/anomalies/missed-own-writes.ts';
 import { ProtocolWarningCollector } from '../../../../src/harness/cluster/network/protocol-warnings.ts';
-import { FINDING_LABELS } from '../../../../src/harness/results/summary/finding-labels.ts';
+import { FINDING_TYPES } from '../../../../src/harness/checkers/finding-types.ts';
 
 const root = join(import.meta.dirname, '../../../..');
 const read = (...path: string[]) => readFileSync(join(root, ...path), 'utf8');
@@ -35,5 +35,8 @@ it('the reference lists exactly the finding types in the source', () => {
 });
 
 it('the reference lists the labels that summaries show', () => {
-  expect(new Map(documented.filter(([, label]) => label !== ''))).toEqual(FINDING_LABELS);
+  const labels = Object.entries(FINDING_TYPES).flatMap(([type, traits]) =>
+    'label' in traits ? [[type, traits.label] as const] : [],
+  );
+  expect(new Map(documented.filter(([, label]) => label !== ''))).toEqual(new Map(labels));
 });
