@@ -3,7 +3,7 @@ import type { HarnessClock } from '../time/clock.ts';
 import { PausableClock } from '../time/pausable-clock.ts';
 import type { Network } from '../network/network.ts';
 import { quote } from '../../../node/wire/quote.ts';
-import { type Finding, createHintFinding } from '../../checkers/finding.ts';
+import { type Finding, createHintFinding, addExplanation } from '../../checkers/finding.ts';
 import type { Random } from '../time/random.ts';
 import type { MaelstromService } from './service.ts';
 import { maelstromServices } from './services.ts';
@@ -37,7 +37,7 @@ export class MaelstromServiceHost {
           if (reply) return network.send(name, src, { ...reply, in_reply_to });
           const supportedTypes = name === 'lin-tso' ? 'ts' : 'read, write, and cas';
           const explanation = `${src} sent ${quote(body)} to ${name}, which supports only ${supportedTypes}`;
-          this.#unknownRequestHint.add({ why: [explanation] }, explanation);
+          addExplanation(this.#unknownRequestHint, explanation);
         });
       });
     }

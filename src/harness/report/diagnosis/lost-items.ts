@@ -1,5 +1,5 @@
 import { jsonKey } from '../../../node/wire/canonical-json.ts';
-import type { Finding } from '../../checkers/finding.ts';
+import { type Finding, addExplanation } from '../../checkers/finding.ts';
 import type { CallRecorder, ServedRequest, ServiceCall } from '../recording/call-recorder.ts';
 import {
   groupCallsByKey,
@@ -35,7 +35,7 @@ export function findLostItems({ calls }: CallRecorder, mayOverwrite: boolean): F
       const wasRetried = keyCalls.slice(index + 1).some(isRetry);
       if (wasRetried) continue;
       const why = describeIgnoredCasFailure(call, request);
-      ignoredCasFailures.add({ why: [why] }, why);
+      addExplanation(ignoredCasFailures, why);
     }
   }
   return [createLostUpdateFinding(overwritten), ignoredCasFailures];

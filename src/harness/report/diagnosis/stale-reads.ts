@@ -1,6 +1,6 @@
 import { isSameJson } from '../../../node/wire/canonical-json.ts';
 import { quote } from '../../../node/wire/quote.ts';
-import type { Evidence, Finding } from '../../checkers/finding.ts';
+import { type Evidence, type Finding, addExplanation } from '../../checkers/finding.ts';
 import { getNodeForProcess } from '../../runner/test-options.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
 import type { ServedRequest, ServiceCall } from '../recording/call-recorder.ts';
@@ -27,10 +27,9 @@ export function findStaleServiceReads(recording: CallRecording, run: SavedRunRec
     createMisuseFinding('old copy'),
   ];
   for (const clientRequest of invalidReplies) {
-    for (const why of describeStaleValues(clientRequest, calls))
-      staleValues.add({ why: [why] }, why);
+    for (const why of describeStaleValues(clientRequest, calls)) addExplanation(staleValues, why);
     const why = areNodesIsolated ? describeCachedReply(clientRequest, calls) : undefined;
-    if (why) staleCopies.add({ why: [why] }, why);
+    if (why) addExplanation(staleCopies, why);
   }
   return [staleValues, staleCopies];
 }

@@ -1,6 +1,6 @@
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
-import type { Finding } from '../../checkers/finding.ts';
+import { type Finding, addExplanation } from '../../checkers/finding.ts';
 import { formatWordList } from '../../utils/format.ts';
 import type { CallRecorder, ServedRequest, ServiceCall } from '../recording/call-recorder.ts';
 import { createMisuseFinding } from './misuse.ts';
@@ -153,7 +153,7 @@ class CounterKey {
       );
       if (wasRetried) continue;
       const why = describeIgnoredCasFailure(call, add);
-      finding.add({ why: [why] }, why);
+      addExplanation(finding, why);
     }
     return finding;
   }
@@ -185,7 +185,7 @@ class CounterKey {
         matchingAdds.length === 1
           ? `${node} applied the request ${quote(body)} from ${client} twice: it set ${this.name} to ${appliedAdds.get(first)} and then added ${delta} again, which gave ${newValue}. ${retryHint}`
           : `${node} added ${delta} to ${this.name} more than ${matchingAdds.length} times, but only ${matchingAdds.length} pending requests had that delta. ${retryHint}`;
-      finding.add({ why: [why] }, why);
+      addExplanation(finding, why);
     }
     return finding;
   }
@@ -194,7 +194,7 @@ class CounterKey {
 function createCachedReadFinding(read: ServedRequest, calls: readonly ServiceCall[]): Finding {
   const finding = createMisuseFinding('old copy');
   const why = describeCachedReply(read, calls);
-  if (why) finding.add({ why: [why] }, why);
+  if (why) addExplanation(finding, why);
   return finding;
 }
 
@@ -205,7 +205,7 @@ function createStaleReadFinding(read: ServedRequest, readKeys: readonly CounterK
     const readValue = key.getValueReadFor(read);
     if (readValue === key.value) continue;
     const why = `${read.node} read the stale value ${readValue} from ${key.name} to compute its reply. The current value was ${key.value}.`;
-    finding.add({ why: [why] }, why);
+    addExplanation(finding, why);
   }
   return finding;
 }
@@ -220,7 +220,7 @@ function createSkippedKeysFinding(
     formatWordList(keys.map(({ name }) => name)),
   );
   const why = `${node} read ${read} to compute its reply, but did not read ${unread}, which ${skippedKeys.length > 1 ? 'hold' : 'holds'} the rest of the sum.`;
-  finding.add({ why: [why] }, why);
+  addExplanation(finding, why);
   return finding;
 }
 

@@ -3,7 +3,7 @@ import type { EndpointId } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import type { Nanoseconds } from '../../cluster/time/clock.ts';
 import { isService } from '../../cluster/services/services.ts';
-import { Suspicion } from '../../checkers/finding.ts';
+import { Suspicion, addExplanation } from '../../checkers/finding.ts';
 import { describeRpcWait, type RpcWait } from './describe-wait.ts';
 import type { TrackedRpc, PendingRequestTracker } from './pending-request-tracker.ts';
 import { MIN_RPC_TIMEOUT_NS, RetryDetector } from './retry-detector.ts';
@@ -95,7 +95,7 @@ export class RpcTimeoutDetector {
     const problem = `Nodes sent each other ${asked} ${quote(type)} requests, and ${outcome}.`;
     const finding = new Suspicion('no answer', problem, true);
     const explanation = describeRpcWait(example, () => isIgnored, 'alive') ?? problem;
-    finding.add({ why: [explanation] }, explanation);
+    addExplanation(finding, explanation);
     return finding;
   }
 }

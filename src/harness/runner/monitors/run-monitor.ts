@@ -10,7 +10,12 @@ import type { Fault } from '../../faults/fault.ts';
 import { REPLY_TIMEOUT_MS } from '../../cluster/network/test-client.ts';
 import type { Journal, Network, NetworkMessage } from '../../cluster/network/network.ts';
 import type { ProtocolWarningHandler } from '../../cluster/network/protocol-warnings.ts';
-import { type Finding, createHintFinding, Suspicion } from '../../checkers/finding.ts';
+import {
+  type Finding,
+  createHintFinding,
+  Suspicion,
+  addExplanation,
+} from '../../checkers/finding.ts';
 import type { CheckerSummaryLine } from '../../checkers/checker.ts';
 import { hasType } from '../../checkers/finding-types.ts';
 import {
@@ -156,7 +161,7 @@ export class RunMonitor {
       const explanation =
         `${node} did not read stdin for the last ${(unreadMs / 1000).toFixed(0)} s although messages were waiting. ` +
         'A handler probably blocks the loop that reads stdin. Move sleeps, retry loops, and waits for replies to a separate thread or task';
-      blocked.add({ node, why: [explanation] }, explanation);
+      addExplanation(blocked, explanation, { node });
       for (const evidence of timedOut.flatMap((finding) => finding.evidence)) {
         if (evidence.node === node) evidence.precededBy = [explanation];
       }

@@ -7,7 +7,7 @@ import {
   NANOSECONDS_PER_SECOND,
 } from '../../cluster/time/clock.ts';
 import type { Journal, NetworkMessage } from '../../cluster/network/network.ts';
-import { createHintFinding, type Suspicion } from '../../checkers/finding.ts';
+import { createHintFinding, type Suspicion, addExplanation } from '../../checkers/finding.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { formatCountedNoun, formatWordList } from '../../utils/format.ts';
 import { describeRpcWait, type RpcWait } from './describe-wait.ts';
@@ -132,7 +132,7 @@ export class UnresponsiveNodeDetector implements Journal {
       const { node, client } = misdirected;
       const explanation = `${node} sent the reply ${quote(parcel.body)} to ${parcel.dest}, but ${client} is waiting for it. Set the reply's dest to the request's src`;
       this.recordInvalidReply(node, explanation);
-      this.#misdirected.add({ why: [explanation] }, explanation);
+      addExplanation(this.#misdirected, explanation);
     }
     const rpc = this.#requests.sent(parcel, time);
     if (rpc?.parcel === parcel) this.#rpcTimeouts.recordRequest(rpc);
@@ -203,7 +203,7 @@ export class UnresponsiveNodeDetector implements Journal {
     this.#explained.add(request);
     const explanation = describeMisdirectedReply(node, request);
     this.#misdirected.strict = false;
-    this.#misdirected.add({ why: [explanation] }, explanation);
+    addExplanation(this.#misdirected, explanation);
   }
 
   #createStall(node: EndpointId, since: Nanoseconds): Stall {
@@ -272,12 +272,12 @@ export class UnresponsiveNodeDetector implements Journal {
       const isResponsive = replies.size > 0 && (!silence || silence.until !== undefined);
       for (const [f, stall] of isResponsive ? stalls : []) {
         const explanation = this.#explainStall(f, stall, replies);
-        unserved.add({ node, why: [explanation] }, explanation);
+        addExplanation(unserved, explanation, { node });
         if (!stall.isExplainedByFault) unserved.strict = false;
       }
       if (silence && !(isResponsive && stalls.size > 0)) {
         const explanation = this.#explainSilence(silence);
-        silent.add({ node, why: [explanation] }, explanation);
+        addExplanation(silent, explanation, { node });
         // Maelstrom can pass a test in which a node never replies again. The strict verdict fails
         // it.
         if (!silence.isExplainedByFault && silence.until === undefined) silent.strict = false;
