@@ -38,7 +38,7 @@ export interface FaultTarget {
    * Counts a message that the fault dropped, and reports it to the journals. See `Journal.lost` for
    * `nth`.
    */
-  recordDrop(parcel: NetworkMessage, nth?: number): void;
+  recordDrop(message: NetworkMessage, nth?: number): void;
 }
 
 /** Defines one kind of fault: its parameters, its options, and how the nemesis injects it. */

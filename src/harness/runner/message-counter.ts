@@ -18,9 +18,9 @@ export class MessageCounter implements Journal {
     this.#getNode = getNode;
   }
 
-  sent(parcel: NetworkMessage): void {
-    this.#sent[classifyMessage(parcel)]++;
-    if (isService(parcel.src) || isService(parcel.dest)) this.#serviceMessageCount++;
+  sent(message: NetworkMessage): void {
+    this.#sent[classifyMessage(message)]++;
+    if (isService(message.src) || isService(message.dest)) this.#serviceMessageCount++;
   }
 
   readonly add = ({ type, process, f, error }: HistoryEvent, requests = [f]): void => {

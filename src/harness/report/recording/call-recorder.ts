@@ -2,7 +2,7 @@ import { isSameJson } from '../../../node/wire/canonical-json.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import { type Nanoseconds, NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import { REPLY_TIMEOUT_MS } from '../../cluster/network/test-client.ts';
-import { isClient } from '../../cluster/network/network.ts';
+import { isClient, hasMsgId, isReply } from '../../cluster/network/network.ts';
 import { isService } from '../../cluster/services/services.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
 import type { JournalLine } from '../../results/read-journal.ts';
@@ -83,8 +83,7 @@ export class CallRecorder {
     const { src, dest, body } = line;
     if (isClient(src)) this.#inFlightRequests.set(line.id, { node: dest, client: src, body });
     else if (isClient(dest)) this.#recordClientReply(src, dest, body, line.time);
-    else if ((body.in_reply_to ?? undefined) !== undefined)
-      this.#recordNodeReply(src, dest, body, line.time);
+    else if (isReply(body)) this.#recordNodeReply(src, dest, body, line.time);
     else this.#recordNodeRequest(src, dest, body, line.time);
     if (!isClient(src) && !isClient(dest) && !isService(src) && !isService(dest)) {
       this.areNodesIsolated = false;
@@ -134,7 +133,7 @@ export class CallRecorder {
       requestedAt,
       pendingRequests,
     };
-    if ((request.msg_id ?? undefined) === undefined) {
+    if (!hasMsgId(request)) {
       if (isService(dest)) this.requestsWithoutMsgId.push(call);
       return;
     }

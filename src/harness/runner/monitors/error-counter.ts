@@ -4,7 +4,13 @@ import { escapeControlCharacters } from '../../../node/wire/escape-control-chara
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { clip, quote } from '../../../node/wire/quote.ts';
 import type { CheckerSummaryLine } from '../../checkers/checker.ts';
-import { isClient, type Journal, type NetworkMessage } from '../../cluster/network/network.ts';
+import {
+  isClient,
+  type Journal,
+  type NetworkMessage,
+  hasMsgId,
+  isReply,
+} from '../../cluster/network/network.ts';
 import { isService } from '../../cluster/services/services.ts';
 import { type Nanoseconds, NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import { formatCountedNoun } from '../../utils/format.ts';
@@ -55,11 +61,11 @@ export class ErrorCounter implements Journal {
 
   sent(message: NetworkMessage, time: Nanoseconds): void {
     const { src, dest, body } = message;
-    if (body.type === 'error' || (body.in_reply_to ?? undefined) !== undefined) {
+    if (body.type === 'error' || isReply(body)) {
       const key = getRequestKey(dest, src, body.in_reply_to);
       if (body.type === 'error') this.#addError(message, this.#open.get(key)?.type);
       this.#open.delete(key);
-    } else if ((body.msg_id ?? undefined) !== undefined && !isClient(dest)) {
+    } else if (hasMsgId(body) && !isClient(dest)) {
       const key = getRequestKey(src, dest, body.msg_id);
       if (this.#open.get(key)?.type === body.type) return; // A retry of the same request.
       this.#open.set(key, { src, dest, type: body.type, sentAt: time });

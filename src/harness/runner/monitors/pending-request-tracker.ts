@@ -2,7 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { isSameJson, jsonKey } from '../../../node/wire/canonical-json.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
-import { isClient, type Journal, type NetworkMessage } from '../../cluster/network/network.ts';
+import {
+  isClient,
+  isReply,
+  type Journal,
+  type NetworkMessage,
+  hasMsgId,
+} from '../../cluster/network/network.ts';
 import { isService } from '../../cluster/services/services.ts';
 
 /** The size limit for a node's lists of pending requests, received messages, and recent replies. */
@@ -14,7 +20,7 @@ const RETENTION_TIMEOUTS = 2;
 
 /** A client request that was delivered to a node. */
 export interface ArrivedRequest {
-  readonly parcel: NetworkMessage;
+  readonly message: NetworkMessage;
   readonly arrivedAt: Nanoseconds;
   /** An incorrectly addressed reply that the node probably intended for this request. */
   misdirectedReply?: MisdirectedReply;
@@ -28,7 +34,7 @@ export interface ArrivedRequest {
 
 /** A reply that doesn't correspond to a pending client request. */
 interface MisdirectedReply {
-  readonly parcel: NetworkMessage;
+  readonly message: NetworkMessage;
   /**
    * The error in the reply:
    *
@@ -43,7 +49,7 @@ interface MisdirectedReply {
 
 /** A request from a node to another node or a service, with its delivery and reply times. */
 export interface TrackedRpc {
-  readonly parcel: NetworkMessage;
+  readonly message: NetworkMessage;
   readonly requestedAt: Nanoseconds;
   arrivedAt?: Nanoseconds;
   replySentAt?: Nanoseconds;
@@ -119,27 +125,27 @@ export class PendingRequestTracker implements Journal {
   /**
    * Records a sent message. Returns the node's RPC that the message starts or replies to, if any.
    */
-  sent(parcel: NetworkMessage, time: Nanoseconds): TrackedRpc | undefined {
-    const { src, dest, body } = parcel;
+  sent(message: NetworkMessage, time: Nanoseconds): TrackedRpc | undefined {
+    const { src, dest, body } = message;
     const msgId = body.msg_id ?? undefined;
     const inReplyTo = body.in_reply_to ?? undefined;
     const traffic = this.#trafficByNode.get(src);
     if (msgId === undefined && inReplyTo === undefined) {
-      if (traffic) this.#recordReplyWithoutId(parcel);
+      if (traffic) this.#recordReplyWithoutId(message);
       return undefined; // The message is neither a request nor a reply.
     }
     if (inReplyTo !== undefined) {
-      if (traffic) recordReply(traffic, parcel, time);
-      if (traffic && isClient(dest)) this.#recordClientReply(traffic, parcel, time);
+      if (traffic) recordReply(traffic, message, time);
+      if (traffic && isClient(dest)) this.#recordClientReply(traffic, message, time);
       const rpc = this.#trafficByNode.get(dest)?.pendingRpcs.get(jsonKey(inReplyTo));
-      if (rpc?.parcel.dest !== src) return undefined;
+      if (rpc?.message.dest !== src) return undefined;
       rpc.replySentAt ??= time;
-      this.#repliedTypes.add(rpc.parcel.body.type);
+      this.#repliedTypes.add(rpc.message.body.type);
       if (traffic?.receivedWhileIdle === rpc) traffic.receivedWhileIdle = undefined;
       return rpc;
     }
     if (traffic && !isClient(dest)) {
-      const rpc = { parcel, requestedAt: time, causedBy: traffic.handling };
+      const rpc = { message, requestedAt: time, causedBy: traffic.handling };
       if (traffic.handling && isService(dest)) traffic.handling.lastServiceCall = rpc;
       traffic.pendingRpcs.set(jsonKey(msgId), rpc);
       evictOldest(traffic.pendingRpcs);
@@ -151,15 +157,15 @@ export class PendingRequestTracker implements Journal {
         others.length === 0
           ? only
           : [...traffic.pendingClientRequests.values()].find((candidate) =>
-              hasSamePayload(body, candidate.parcel.body),
+              hasSamePayload(body, candidate.message.body),
             );
       if (clientRequest) clientRequest.asked = rpc;
       // The node didn't ignore the request: it reacted by sending or forwarding a request.
       const { receivedWhileIdle } = traffic;
       if (
         receivedWhileIdle &&
-        (traffic.lastReceivedRequest === receivedWhileIdle.parcel ||
-          hasSamePayload(body, receivedWhileIdle.parcel.body))
+        (traffic.lastReceivedRequest === receivedWhileIdle.message ||
+          hasSamePayload(body, receivedWhileIdle.message.body))
       ) {
         traffic.receivedWhileIdle = undefined;
       }
@@ -168,13 +174,13 @@ export class PendingRequestTracker implements Journal {
     return undefined;
   }
 
-  received(parcel: NetworkMessage, time: Nanoseconds): void {
-    const { src, dest, body } = parcel;
+  received(message: NetworkMessage, time: Nanoseconds): void {
+    const { src, dest, body } = message;
     const traffic = this.#trafficByNode.get(dest);
     const inReplyTo = body.in_reply_to ?? undefined;
     if (inReplyTo !== undefined) {
       const rpc = traffic?.pendingRpcs.get(jsonKey(inReplyTo));
-      if (!rpc || rpc.parcel.dest !== src) return;
+      if (!rpc || rpc.message.dest !== src) return;
       rpc.replyArrivedAt = time;
       rpc.reply = body;
       traffic?.pendingRpcs.delete(jsonKey(inReplyTo));
@@ -183,7 +189,7 @@ export class PendingRequestTracker implements Journal {
       return;
     }
     const rpc = this.#trafficByNode.get(src)?.pendingRpcs.get(jsonKey(body.msg_id));
-    const isNew = rpc?.parcel === parcel && rpc.arrivedAt === undefined;
+    const isNew = rpc?.message === message && rpc.arrivedAt === undefined;
     if (isNew) rpc.arrivedAt = time;
     if (!traffic) return;
     if (body.type === 'init') {
@@ -192,27 +198,27 @@ export class PendingRequestTracker implements Journal {
       traffic.pendingClientRequests.clear();
       traffic.unanswered = 0;
     }
-    if (traffic.inbox.length < MAX_TRACKED) traffic.inbox.push(parcel);
-    if ((body.msg_id ?? undefined) === undefined) return;
-    traffic.lastReceivedRequest = parcel;
+    if (traffic.inbox.length < MAX_TRACKED) traffic.inbox.push(message);
+    if (!hasMsgId(body)) return;
+    traffic.lastReceivedRequest = message;
     if (isClient(src)) {
-      traffic.handling = { parcel, arrivedAt: time };
+      traffic.handling = { message, arrivedAt: time };
       this.#recordClientRequest(traffic, traffic.handling);
     }
     const isIdle = traffic.unanswered++ === 0 && traffic.pendingRpcs.size === 0;
     if (isIdle && isNew && !this.#repliedTypes.has(body.type)) traffic.receivedWhileIdle = rpc;
   }
 
-  #recordClientReply(traffic: NodeTraffic, parcel: NetworkMessage, at: Nanoseconds): void {
+  #recordClientReply(traffic: NodeTraffic, message: NetworkMessage, at: Nanoseconds): void {
     const { pendingClientRequests, recentlyReplied } = traffic;
-    const { dest, body } = parcel;
+    const { dest, body } = message;
     const key = getRequestKey(dest, body.in_reply_to);
     const request = pendingClientRequests.get(key);
-    const kind = classifyReply(traffic, request, parcel);
+    const kind = classifyReply(traffic, request, message);
     const elapsed = at - (request?.arrivedAt ?? at);
     if (request && elapsed >= this.#clientTimeout) {
       const afterSeconds = elapsed / NANOSECONDS_PER_SECOND;
-      traffic.late.set(request.parcel.body.type, { request: request.parcel, at, afterSeconds });
+      traffic.late.set(request.message.body.type, { request: request.message, at, afterSeconds });
     }
     pendingClientRequests.delete(key);
     recentlyReplied.add(key);
@@ -220,19 +226,19 @@ export class PendingRequestTracker implements Journal {
     if (!kind) return;
     const waiting = [...pendingClientRequests.values()].filter(
       (candidate) =>
-        !candidate.misdirectedReply && body.type === `${candidate.parcel.body.type}_ok`,
+        !candidate.misdirectedReply && body.type === `${candidate.message.body.type}_ok`,
     );
-    const isIntended = ({ parcel: { body: requestBody } }: ArrivedRequest) =>
+    const isIntended = ({ message: { body: requestBody } }: ArrivedRequest) =>
       kind === 'not asked' && requestBody.msg_id === body.in_reply_to;
     const intended = waiting.find(isIntended) ?? waiting[0];
-    if (intended) intended.misdirectedReply = { parcel, kind, request: request?.parcel.body };
+    if (intended) intended.misdirectedReply = { message, kind, request: request?.message.body };
   }
 
   #recordReplyWithoutId({ src, dest, body }: NetworkMessage): void {
     for (const rpc of this.#trafficByNode.get(dest)?.pendingRpcs.values() ?? []) {
-      const { parcel, arrivedAt } = rpc;
-      if (parcel.dest !== src || arrivedAt === undefined) continue;
-      if (body.type === `${parcel.body.type}_ok`) rpc.replyWithoutId ??= body;
+      const { message, arrivedAt } = rpc;
+      if (message.dest !== src || arrivedAt === undefined) continue;
+      if (body.type === `${message.body.type}_ok`) rpc.replyWithoutId ??= body;
     }
   }
 
@@ -240,7 +246,7 @@ export class PendingRequestTracker implements Journal {
     { pendingClientRequests, lastMsgIds }: NodeTraffic,
     request: ArrivedRequest,
   ): void {
-    const { src, body } = request.parcel;
+    const { src, body } = request.message;
     pendingClientRequests.set(getRequestKey(src, body.msg_id), request);
     lastMsgIds.delete(src); // Reinserting keeps the map ordered from least to most recently used.
     lastMsgIds.set(src, body.msg_id);
@@ -302,7 +308,7 @@ export class PendingRequestTracker implements Journal {
    */
   getNextMessages(node: EndpointId): NetworkMessage[] {
     const { inbox = [] } = this.#trafficByNode.get(node) ?? {};
-    const request = inbox.find(({ body }) => (body.msg_id ?? undefined) !== undefined);
+    const request = inbox.find(({ body }) => hasMsgId(body));
     return [...new Set([...inbox.slice(0, 1), ...(request ? [request] : [])])];
   }
 
@@ -318,7 +324,7 @@ export class PendingRequestTracker implements Journal {
     const from =
       silentSince === undefined ? 0 : silentSince - (1 - SILENCE_FRACTION) * this.#clientTimeout;
     const first = [...pendingRpcs.values()].find(
-      ({ requestedAt, parcel: { dest } }) =>
+      ({ requestedAt, message: { dest } }) =>
         requestedAt >= from && requestedAt >= (lastCompletedRpcs.get(dest)?.requestedAt ?? 0),
     );
     return first ?? (lastRpc && lastRpc.requestedAt >= repliedAt ? lastRpc : undefined);
@@ -327,7 +333,7 @@ export class PendingRequestTracker implements Journal {
   /** Returns the first unanswered request to another node that was sent since `from` and had arrived by `to`. */
   findUnansweredRpc(node: EndpointId, from: Nanoseconds, to: Nanoseconds): TrackedRpc | undefined {
     return [...(this.#trafficByNode.get(node)?.pendingRpcs.values() ?? [])].find(
-      ({ parcel: { dest }, requestedAt, arrivedAt = Infinity, replySentAt }) =>
+      ({ message: { dest }, requestedAt, arrivedAt = Infinity, replySentAt }) =>
         requestedAt >= from &&
         arrivedAt <= to &&
         replySentAt === undefined &&
@@ -344,9 +350,9 @@ export class PendingRequestTracker implements Journal {
     for (;;) {
       const open = [...(this.#trafficByNode.get(path.at(-1) ?? '')?.pendingRpcs.values() ?? [])];
       const pendingRpc = open.findLast(
-        ({ parcel, replySentAt }) => parcel.body.type === type && replySentAt === undefined,
+        ({ message, replySentAt }) => message.body.type === type && replySentAt === undefined,
       );
-      const next = pendingRpc?.parcel.dest;
+      const next = pendingRpc?.message.dest;
       if (next === node) return path;
       if (next === undefined || path.includes(next)) return undefined;
       path.push(next);
@@ -377,7 +383,7 @@ export class PendingRequestTracker implements Journal {
     if (this.#repliedTypes.has(type)) return false;
     return [...this.#trafficByNode.values()].some(
       ({ receivedWhileIdle, repliedAt }) =>
-        receivedWhileIdle?.parcel.body.type === type &&
+        receivedWhileIdle?.message.body.type === type &&
         repliedAt > (receivedWhileIdle?.arrivedAt ?? Infinity),
     );
   }
@@ -392,7 +398,7 @@ function classifyReply(
   { dest, body: { type, in_reply_to: msgId } }: NetworkMessage,
 ): MisdirectedReply['kind'] | undefined {
   if (request) {
-    const isOfType = type === 'error' || type === `${request.parcel.body.type}_ok`;
+    const isOfType = type === 'error' || type === `${request.message.body.type}_ok`;
     return isOfType ? undefined : 'other type';
   }
   if (recentlyReplied.has(getRequestKey(dest, msgId))) return 'second';

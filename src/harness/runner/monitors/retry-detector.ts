@@ -1,6 +1,7 @@
 import { stringifyExact } from '../../../node/wire/exact-json.ts';
 import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
 import type { TrackedRpc } from './pending-request-tracker.ts';
+import { omitMsgId } from '../../cluster/network/network.ts';
 
 /** The shortest wait, in nanoseconds, that can count as a node's RPC timeout. */
 export const MIN_RPC_TIMEOUT_NS = 0.5 * NANOSECONDS_PER_SECOND;
@@ -35,9 +36,8 @@ export class RetryDetector {
   #periodicCount = 0;
   #ownTimerCount = 0;
 
-  add({ parcel: { body }, requestedAt: at }: TrackedRpc): void {
-    const { msg_id: _, ...payload } = body;
-    const text = stringifyExact(payload);
+  add({ message: { body }, requestedAt: at }: TrackedRpc): void {
+    const text = stringifyExact(omitMsgId(body));
     const isIsolated = text !== this.#latest && at - this.#latestAt > BURST_WINDOW_NS;
     this.#latest = text;
     this.#latestAt = at;

@@ -50,8 +50,8 @@ export class RpcTimeoutDetector {
 
   /** Records a request from a node. Requests to services are ignored. */
   recordRequest(rpc: TrackedRpc): void {
-    const { requestedAt, parcel } = rpc;
-    const { src, dest, body } = parcel;
+    const { requestedAt, message } = rpc;
+    const { src, dest, body } = message;
     if (isService(dest)) return;
     const stats = getOrAdd(this.#statsByType, body.type, () => new RpcStats());
     stats.asked++;
@@ -65,11 +65,11 @@ export class RpcTimeoutDetector {
   recordReply(node: EndpointId, since: Nanoseconds, now: Nanoseconds): void {
     if (now - since < MIN_RPC_TIMEOUT_NS) return;
     const rpc = this.#requests.findUnansweredRpc(node, since, now - MIN_RPC_TIMEOUT_NS);
-    const stats = this.#statsByType.get(rpc?.parcel.body.type);
+    const stats = this.#statsByType.get(rpc?.message.body.type);
     if (!rpc || !stats || this.#hadFault(node, since)) return;
     stats.timedOut.add(rpc);
     if (stats.example?.blockedOn !== undefined) return;
-    const blockedOn = this.#requests.findAwaitedRpc(rpc.parcel.dest, now)?.parcel.dest;
+    const blockedOn = this.#requests.findAwaitedRpc(rpc.message.dest, now)?.message.dest;
     stats.example = { node, asked: { ...rpc }, blockedOn };
   }
 

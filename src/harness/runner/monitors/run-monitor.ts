@@ -8,7 +8,12 @@ import {
 } from '../../cluster/time/clock.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { REPLY_TIMEOUT_MS } from '../../cluster/network/test-client.ts';
-import type { Journal, Network, NetworkMessage } from '../../cluster/network/network.ts';
+import {
+  type Journal,
+  type Network,
+  type NetworkMessage,
+  isReply,
+} from '../../cluster/network/network.ts';
 import type { ProtocolWarningHandler } from '../../cluster/network/protocol-warnings.ts';
 import {
   type Finding,
@@ -79,8 +84,8 @@ export class RunMonitor {
       replyTimeoutMs,
       getFaultImpact: this.#getFaultImpact,
       getCpuTimeMs,
-      causeOfMessageLoss: (parcel, sentAt) =>
-        describeMessageLossCause(parcel, this.#toWorkloadSeconds(sentAt), context.schedule),
+      causeOfMessageLoss: (message, sentAt) =>
+        describeMessageLossCause(message, this.#toWorkloadSeconds(sentAt), context.schedule),
     });
   }
 
@@ -104,7 +109,7 @@ export class RunMonitor {
 
   /** Records a reply to a client that has already timed out and disconnected. */
   recordLateReply({ src, dest, body }: NetworkMessage): void {
-    if ((body.in_reply_to ?? undefined) === undefined) return;
+    if (!isReply(body)) return;
     this.#lateReply ??= `${src} sent the reply ${quote(body)} to ${dest} after that client timed out and disconnected. Maelstrom ignores all later output from ${src} when this happens, so the test may fail there. Reply within 5 s, with an error if necessary`;
   }
 

@@ -68,7 +68,7 @@ interface DetectorOptions {
   getFaultImpact: (node: EndpointId, since: Nanoseconds) => 'own' | 'others' | undefined;
   getCpuTimeMs: (node: EndpointId) => number | undefined;
   /** Describes the fault that dropped a message, if there was one. */
-  causeOfMessageLoss?: (parcel: NetworkMessage, sentAt: Nanoseconds) => string | undefined;
+  causeOfMessageLoss?: (message: NetworkMessage, sentAt: Nanoseconds) => string | undefined;
 }
 
 /**
@@ -126,26 +126,27 @@ export class UnresponsiveNodeDetector implements Journal {
     this.#invalidReplies.set(node, { at: this.#options.clock.now(), text });
   }
 
-  sent(parcel: NetworkMessage, time: Nanoseconds): void {
-    const misdirected = this.#requests.findMisdirectedReply(parcel);
+  sent(message: NetworkMessage, time: Nanoseconds): void {
+    const misdirected = this.#requests.findMisdirectedReply(message);
     if (misdirected) {
       const { node, client } = misdirected;
-      const explanation = `${node} sent the reply ${quote(parcel.body)} to ${parcel.dest}, but ${client} is waiting for it. Set the reply's dest to the request's src`;
+      const explanation = `${node} sent the reply ${quote(message.body)} to ${message.dest}, but ${client} is waiting for it. Set the reply's dest to the request's src`;
       this.recordInvalidReply(node, explanation);
       addExplanation(this.#misdirected, explanation);
     }
-    const rpc = this.#requests.sent(parcel, time);
-    if (rpc?.parcel === parcel) this.#rpcTimeouts.recordRequest(rpc);
+    const rpc = this.#requests.sent(message, time);
+    if (rpc?.message === message) this.#rpcTimeouts.recordRequest(rpc);
     else if (rpc?.arrivedAt !== undefined) {
-      this.#rpcTimeouts.recordReply(parcel.src, rpc.arrivedAt, time);
+      this.#rpcTimeouts.recordReply(message.src, rpc.arrivedAt, time);
     }
-    if (this.#silences.size === 0 || parcel.body.in_reply_to === undefined) return;
-    const silence = this.#silences.get(parcel.src);
+    // Unlike `isReply`, this accepts `in_reply_to: null`: such a message also ends a silence.
+    if (this.#silences.size === 0 || message.body.in_reply_to === undefined) return;
+    const silence = this.#silences.get(message.src);
     if (silence) silence.until ??= time;
   }
 
-  received(parcel: NetworkMessage, time: Nanoseconds): void {
-    this.#requests.received(parcel, time);
+  received(message: NetworkMessage, time: Nanoseconds): void {
+    this.#requests.received(message, time);
   }
 
   readonly add = ({ type, process, f, error }: HistoryEvent, requests = [f]): void => {
@@ -171,7 +172,7 @@ export class UnresponsiveNodeDetector implements Journal {
     const since = now - this.#options.replyTimeoutMs * NANOSECONDS_PER_MS;
     const timedOut = this.#requests
       .getUnansweredRequests(node, invokedAt ?? since)
-      .filter(({ parcel: { body } }) => body.type === timedOutType);
+      .filter(({ message: { body } }) => body.type === timedOutType);
     // The request never arrived, or the node has restarted since.
     if (timedOut.length === 0) return;
     const misdirectedRequest = timedOut.find(
@@ -210,12 +211,12 @@ export class UnresponsiveNodeDetector implements Journal {
     const { clock, getFaultImpact } = this.#options;
     const pendingRpc = this.#requests.findAwaitedRpc(node, clock.now());
     const recipientRpc =
-      pendingRpc && this.#requests.findAwaitedRpc(pendingRpc.parcel.dest, clock.now());
+      pendingRpc && this.#requests.findAwaitedRpc(pendingRpc.message.dest, clock.now());
     const isExplainedByFault = getFaultImpact(node, since) !== undefined;
     return {
       node,
       asked: pendingRpc,
-      blockedOn: recipientRpc?.parcel.dest,
+      blockedOn: recipientRpc?.message.dest,
       since,
       isExplainedByFault,
     };
@@ -249,10 +250,10 @@ export class UnresponsiveNodeDetector implements Journal {
     const lapses = [...this.#statsByNode.values()].flatMap((stats) => [...stats.stalls.values()]);
     const waits: Stall[] = [...lapses, ...this.#silences.values()];
     for (const { node, asked } of waits) {
-      if (!asked || asked.parcel.body.type !== type) continue;
+      if (!asked || asked.message.body.type !== type) continue;
       const cycle = this.#requests.findWaitCycle(node, type);
       if (!cycle) continue;
-      const { msg_id: _, ...payload } = asked.parcel.body;
+      const { msg_id: _, ...payload } = asked.message.body;
       const edges = [...cycle.slice(1), node].map(
         (next, index) => `${cycle[index]} waits for ${next}`,
       );
@@ -322,11 +323,11 @@ export class UnresponsiveNodeDetector implements Journal {
   }
 
   #describeWait(wait: Stall, activity: Parameters<typeof describeRpcWait>[2]): string | undefined {
-    const { dest, body } = wait.asked?.parcel ?? {};
+    const { dest, body } = wait.asked?.message ?? {};
     if (body === undefined || body.type !== this.#cycleType) {
       const { asked } = wait;
       const lossCause =
-        asked && this.#options.causeOfMessageLoss?.(asked.parcel, asked.requestedAt);
+        asked && this.#options.causeOfMessageLoss?.(asked.message, asked.requestedAt);
       return describeRpcWait({ ...wait, lossCause }, this.#isTypeIgnored, activity);
     }
     return `${wait.node} sent ${quote(body)} to ${dest}, and ${dest} sends the same request before it replies`;
@@ -388,7 +389,7 @@ export class UnresponsiveNodeDetector implements Journal {
 
 /** Returns whether a call is a `cas` that was rejected long enough ago for the node to have retried. */
 function isAbandonedCas(call: TrackedRpc | undefined, now: Nanoseconds): boolean {
-  if (call?.parcel.body.type !== 'cas' || call.reply?.type !== 'error') return false;
+  if (call?.message.body.type !== 'cas' || call.reply?.type !== 'error') return false;
   return now - call.replyArrivedAt! > NANOSECONDS_PER_SECOND / 2;
 }
 
@@ -399,9 +400,9 @@ function describeRejectedCas({
   times,
 }: Stall & { times: number }): string | undefined {
   if (!rejectedCas || rejectedCas.count < times / 2) return undefined;
-  const { parcel, reply } = rejectedCas.call;
+  const { message, reply } = rejectedCas.call;
   return (
-    `${parcel.dest} rejected ${quote(parcel.body)} (${String(reply?.text ?? quote(reply))}), and ${node} neither retried nor replied to the client. ` +
+    `${message.dest} rejected ${quote(message.body)} (${String(reply?.text ?? quote(reply))}), and ${node} neither retried nor replied to the client. ` +
     'When a cas fails, read the key and retry, or reply with an error'
   );
 }
@@ -411,18 +412,18 @@ function describeRejectedCas({
  * replied to.
  */
 function describeErrorReply({ node, downstreamRequest }: Stall): string | undefined {
-  const { parcel, reply } = downstreamRequest ?? {};
-  if (!parcel || reply?.type !== 'error') return undefined;
-  const { dest, body } = parcel;
+  const { message, reply } = downstreamRequest ?? {};
+  if (!message || reply?.type !== 'error') return undefined;
+  const { dest, body } = message;
   return `${dest} rejected ${quote(body)} (${String(reply.text ?? quote(reply))}). Check that ${node} still replies to the client after this error`;
 }
 
 function describeMisdirectedReply(
   node: EndpointId,
-  { parcel, misdirectedReply }: ArrivedRequest,
+  { message, misdirectedReply }: ArrivedRequest,
 ): string {
-  const { src: client, body: request } = parcel;
-  const { kind, request: other, parcel: { dest, body } = parcel } = misdirectedReply ?? {};
+  const { src: client, body: request } = message;
+  const { kind, request: other, message: { dest, body } = message } = misdirectedReply ?? {};
   if (kind === 'not asked') {
     return `${node} sent the reply ${quote(body)} to ${dest}, but ${client} is waiting for it. Set the reply's dest to the request's src`;
   }
