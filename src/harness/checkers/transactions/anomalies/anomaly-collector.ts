@@ -67,8 +67,9 @@ export class AnomalyCollector {
     const suspicions = isStrictOnly ? this.#strictOnly : this.seen;
     let suspicion = suspicions.get(type);
     if (!suspicion) {
-      const { meaning } = ANOMALIES[type] as (typeof ANOMALIES)[string];
-      suspicions.set(type, (suspicion = new Suspicion(type, meaning, isStrictOnly)));
+      const { name, meaning } = ANOMALIES[type]!;
+      const problem = name ? `${name}: ${meaning}.` : `${meaning}.`;
+      suspicions.set(type, (suspicion = new Suspicion(type, problem, isStrictOnly)));
     }
     suspicion.add(() => this.#toEvidence(createAnomaly()));
     if (suspicion.count > 1) return;
@@ -145,9 +146,8 @@ function summarizeAnomaly(type: string, { picture, why: [problem = ''] = [] }: E
   const edges = picture?.kind === 'cycle' && step ? picture.edges : [];
   const exampleEdge = edges.find((edge) => edge.type.startsWith(step as string));
   if (exampleEdge) return `${headline}: ${exampleEdge.why}`;
-  const { meaning } = ANOMALIES[type] as (typeof ANOMALIES)[string];
-  // If the meaning starts with a name, as in "Aborted read: ...", the name is enough.
-  return `${meaning.replace(/: .*|\.$/, '')}: ${clip(problem, MAX_DESCRIPTION_LENGTH)}`;
+  const { name, meaning } = ANOMALIES[type]!;
+  return `${name ?? meaning}: ${clip(problem, MAX_DESCRIPTION_LENGTH)}`;
 }
 
 /** Returns the display name of the transaction at an index in an anomaly: `T1`, `T2`, and so on. */
