@@ -25,7 +25,7 @@ export interface ArrivedRequest {
   /** An incorrectly addressed reply that the node probably intended for this request. */
   misdirectedReply?: MisdirectedReply;
   /** The last request that the node sent on behalf of this request, if the link is unambiguous. */
-  asked?: TrackedRpc;
+  downstreamRpc?: TrackedRpc;
   /**
    * The last service request that this request appears to have caused. See `NodeTraffic.handling`.
    */
@@ -70,12 +70,13 @@ class NodeTraffic {
   /** The number of unanswered inbound requests, from both clients and nodes. */
   unanswered = 0;
   /** A request that arrived while the node was idle, of a type that no node has replied to yet. */
-  receivedWhileIdle: TrackedRpc | undefined;
+  possiblyIgnored: TrackedRpc | undefined;
   lastReceivedRequest: NetworkMessage | undefined;
   lastRpc: TrackedRpc | undefined;
   /**
-   * The client request that led, directly or through replies, to the last message that the node received. This is an
-   * estimate: a process can receive another message before it reacts to the previous one.
+   * The client request that led, directly or through replies, to the last message that the node
+   * received. This is an estimate: a process can receive another message before it reacts to the
+   * previous one.
    */
   handling: ArrivedRequest | undefined;
   /**
@@ -96,7 +97,37 @@ class NodeTraffic {
   /** The latest `msg_id` from each client. */
   readonly lastMsgIds = new Map<EndpointId, unknown>();
   /** The most recent reply sent after the client timed out, by request type. */
-  readonly late = new Map<unknown, LateReply>();
+  readonly lateReplies = new Map<unknown, LateReply>();
+
+  /** Forgets the pending requests, as a node does when it restarts. */
+  recordStart(): void {
+    for (const msgId of this.pendingRpcs.keys()) this.abandonedIds.add(msgId);
+    this.pendingRpcs.clear();
+    this.pendingClientRequests.clear();
+    this.unanswered = 0;
+  }
+
+  recordReply({ dest, body }: NetworkMessage, time: Nanoseconds): void {
+    this.repliedAt = time;
+    this.unanswered--;
+    const index = this.inbox.findIndex(
+      ({ src, body: { msg_id: msgId } }) => src === dest && isSameJson(msgId, body.in_reply_to),
+    );
+    // The list is bounded and may not contain the request. In that case, clear the list.
+    this.inbox.splice(0, index === -1 ? this.inbox.length : index + 1);
+  }
+
+  /** Attributes an outbound request to the only waiting client request, or to one that it forwards. */
+  findClientRequestBehind(outbound: Body): ArrivedRequest | undefined {
+    const waiting = [...this.pendingClientRequests.values()];
+    if (waiting.length === 1) return waiting[0];
+    return waiting.find(({ message }) => hasSamePayload(outbound, message.body));
+  }
+
+  /** Returns whether an outbound request directly follows an inbound request, or forwards it. */
+  isReactionTo(inbound: NetworkMessage, outbound: Body): boolean {
+    return this.lastReceivedRequest === inbound || hasSamePayload(outbound, inbound.body);
+  }
 }
 
 interface LateReply {
@@ -126,87 +157,83 @@ export class PendingRequestTracker implements Journal {
    * Records a sent message. Returns the node's RPC that the message starts or replies to, if any.
    */
   sent(message: NetworkMessage, time: Nanoseconds): TrackedRpc | undefined {
-    const { src, dest, body } = message;
-    const msgId = body.msg_id ?? undefined;
-    const inReplyTo = body.in_reply_to ?? undefined;
-    const traffic = this.#trafficByNode.get(src);
-    if (msgId === undefined && inReplyTo === undefined) {
-      if (traffic) this.#recordReplyWithoutId(message);
-      return undefined; // The message is neither a request nor a reply.
-    }
-    if (inReplyTo !== undefined) {
-      if (traffic) recordReply(traffic, message, time);
-      if (traffic && isClient(dest)) this.#recordClientReply(traffic, message, time);
-      const rpc = this.#trafficByNode.get(dest)?.pendingRpcs.get(jsonKey(inReplyTo));
-      if (rpc?.message.dest !== src) return undefined;
-      rpc.replySentAt ??= time;
-      this.#repliedTypes.add(rpc.message.body.type);
-      if (traffic?.receivedWhileIdle === rpc) traffic.receivedWhileIdle = undefined;
-      return rpc;
-    }
-    if (traffic && !isClient(dest)) {
-      const rpc = { message, requestedAt: time, causedBy: traffic.handling };
-      if (traffic.handling && isService(dest)) traffic.handling.lastServiceCall = rpc;
-      traffic.pendingRpcs.set(jsonKey(msgId), rpc);
-      evictOldest(traffic.pendingRpcs);
-      traffic.lastRpc = rpc;
-      // Attribute the request to the only waiting client, or to the client whose request it
-      // forwards.
-      const [only, ...others] = traffic.pendingClientRequests.values();
-      const clientRequest =
-        others.length === 0
-          ? only
-          : [...traffic.pendingClientRequests.values()].find((candidate) =>
-              hasSamePayload(body, candidate.message.body),
-            );
-      if (clientRequest) clientRequest.asked = rpc;
-      // The node didn't ignore the request: it reacted by sending or forwarding a request.
-      const { receivedWhileIdle } = traffic;
-      if (
-        receivedWhileIdle &&
-        (traffic.lastReceivedRequest === receivedWhileIdle.message ||
-          hasSamePayload(body, receivedWhileIdle.message.body))
-      ) {
-        traffic.receivedWhileIdle = undefined;
-      }
-      return rpc;
-    }
+    if (isReply(message.body)) return this.#replySent(message, time);
+    if (hasMsgId(message.body)) return this.#requestSent(message, time);
+    if (this.#trafficByNode.has(message.src)) this.#recordReplyWithoutId(message);
     return undefined;
   }
 
   received(message: NetworkMessage, time: Nanoseconds): void {
+    if (isReply(message.body)) this.#replyReceived(message, time);
+    else this.#requestReceived(message, time);
+  }
+
+  #requestSent(message: NetworkMessage, time: Nanoseconds): TrackedRpc | undefined {
     const { src, dest, body } = message;
-    const traffic = this.#trafficByNode.get(dest);
-    const inReplyTo = body.in_reply_to ?? undefined;
-    if (inReplyTo !== undefined) {
-      const rpc = traffic?.pendingRpcs.get(jsonKey(inReplyTo));
-      if (!rpc || rpc.message.dest !== src) return;
-      rpc.replyArrivedAt = time;
-      rpc.reply = body;
-      traffic?.pendingRpcs.delete(jsonKey(inReplyTo));
-      traffic?.lastCompletedRpcs.set(src, rpc);
-      if (traffic) traffic.handling = rpc.causedBy;
-      return;
+    const sender = this.#trafficByNode.get(src);
+    if (!sender || isClient(dest)) return undefined;
+    const rpc = { message, requestedAt: time, causedBy: sender.handling };
+    if (sender.handling && isService(dest)) sender.handling.lastServiceCall = rpc;
+    sender.pendingRpcs.set(jsonKey(body.msg_id), rpc);
+    evictOldest(sender.pendingRpcs);
+    sender.lastRpc = rpc;
+    const clientRequest = sender.findClientRequestBehind(body);
+    if (clientRequest) clientRequest.downstreamRpc = rpc;
+    if (sender.possiblyIgnored && sender.isReactionTo(sender.possiblyIgnored.message, body)) {
+      sender.possiblyIgnored = undefined;
     }
+    return rpc;
+  }
+
+  #replySent(message: NetworkMessage, time: Nanoseconds): TrackedRpc | undefined {
+    const { src, dest, body } = message;
+    const sender = this.#trafficByNode.get(src);
+    sender?.recordReply(message, time);
+    if (sender && isClient(dest)) this.#recordClientReply(sender, message, time);
+    const rpc = this.#trafficByNode.get(dest)?.pendingRpcs.get(jsonKey(body.in_reply_to));
+    if (rpc?.message.dest !== src) return undefined;
+    rpc.replySentAt ??= time;
+    this.#repliedTypes.add(rpc.message.body.type);
+    if (sender?.possiblyIgnored === rpc) sender.possiblyIgnored = undefined;
+    return rpc;
+  }
+
+  /** Also handles a message without a `msg_id`, which enters the inbox but needs no reply. */
+  #requestReceived(message: NetworkMessage, time: Nanoseconds): void {
+    const { src, dest, body } = message;
     const rpc = this.#trafficByNode.get(src)?.pendingRpcs.get(jsonKey(body.msg_id));
-    const isNew = rpc?.message === message && rpc.arrivedAt === undefined;
-    if (isNew) rpc.arrivedAt = time;
-    if (!traffic) return;
-    if (body.type === 'init') {
-      for (const msgId of traffic.pendingRpcs.keys()) traffic.abandonedIds.add(msgId);
-      traffic.pendingRpcs.clear();
-      traffic.pendingClientRequests.clear();
-      traffic.unanswered = 0;
-    }
-    if (traffic.inbox.length < MAX_TRACKED) traffic.inbox.push(message);
+    const isFirstDelivery = rpc?.message === message && rpc.arrivedAt === undefined;
+    if (isFirstDelivery) rpc.arrivedAt = time;
+
+    const recipient = this.#trafficByNode.get(dest);
+    if (!recipient) return;
+    if (body.type === 'init') recipient.recordStart();
+    if (recipient.inbox.length < MAX_TRACKED) recipient.inbox.push(message);
     if (!hasMsgId(body)) return;
-    traffic.lastReceivedRequest = message;
+
+    recipient.lastReceivedRequest = message;
     if (isClient(src)) {
-      traffic.handling = { message, arrivedAt: time };
-      this.#recordClientRequest(traffic, traffic.handling);
+      recipient.handling = { message, arrivedAt: time };
+      this.#recordClientRequest(recipient, recipient.handling);
     }
-    const isIdle = traffic.unanswered++ === 0 && traffic.pendingRpcs.size === 0;
-    if (isIdle && isNew && !this.#repliedTypes.has(body.type)) traffic.receivedWhileIdle = rpc;
+    const wasIdle = recipient.unanswered === 0 && recipient.pendingRpcs.size === 0;
+    recipient.unanswered++;
+    if (wasIdle && isFirstDelivery && !this.#repliedTypes.has(body.type)) {
+      recipient.possiblyIgnored = rpc;
+    }
+  }
+
+  #replyReceived({ src, dest, body }: NetworkMessage, time: Nanoseconds): void {
+    const recipient = this.#trafficByNode.get(dest);
+    if (!recipient) return;
+    const key = jsonKey(body.in_reply_to);
+    const rpc = recipient.pendingRpcs.get(key);
+    if (rpc?.message.dest !== src) return;
+    rpc.replyArrivedAt = time;
+    rpc.reply = body;
+    recipient.pendingRpcs.delete(key);
+    recipient.lastCompletedRpcs.set(src, rpc);
+    recipient.handling = rpc.causedBy;
   }
 
   #recordClientReply(traffic: NodeTraffic, message: NetworkMessage, at: Nanoseconds): void {
@@ -218,12 +245,17 @@ export class PendingRequestTracker implements Journal {
     const elapsed = at - (request?.arrivedAt ?? at);
     if (request && elapsed >= this.#clientTimeout) {
       const afterSeconds = elapsed / NANOSECONDS_PER_SECOND;
-      traffic.late.set(request.message.body.type, { request: request.message, at, afterSeconds });
+      traffic.lateReplies.set(request.message.body.type, {
+        request: request.message,
+        at,
+        afterSeconds,
+      });
     }
     pendingClientRequests.delete(key);
     recentlyReplied.add(key);
     evictOldest(recentlyReplied);
     if (!kind) return;
+    // Find the waiting request that this incorrect reply was probably meant for.
     const waiting = [...pendingClientRequests.values()].filter(
       (candidate) =>
         !candidate.misdirectedReply && body.type === `${candidate.message.body.type}_ok`,
@@ -257,11 +289,14 @@ export class PendingRequestTracker implements Journal {
     }
   }
 
+  #getPendingRpcs(node: EndpointId): TrackedRpc[] {
+    return [...(this.#trafficByNode.get(node)?.pendingRpcs.values() ?? [])];
+  }
+
   /** Returns the unanswered client requests that a node has received since the given time. */
   getUnansweredRequests(node: EndpointId, since: Nanoseconds): ArrivedRequest[] {
-    const { pendingClientRequests = new Map<string, ArrivedRequest>() } =
-      this.#trafficByNode.get(node) ?? {};
-    return [...pendingClientRequests.values()].filter(({ arrivedAt }) => arrivedAt >= since);
+    const requests = this.#trafficByNode.get(node)?.pendingClientRequests.values() ?? [];
+    return [...requests].filter(({ arrivedAt }) => arrivedAt >= since);
   }
 
   /** Detects a reply that was sent to a node although a client is waiting for it. */
@@ -270,13 +305,12 @@ export class PendingRequestTracker implements Journal {
     dest,
     body,
   }: NetworkMessage): { node: EndpointId; client: EndpointId } | undefined {
-    const inReplyTo = body.in_reply_to ?? undefined;
-    if (inReplyTo === undefined || isClient(dest)) return undefined;
+    if (!isReply(body) || isClient(dest)) return undefined;
     // Clients never send replies. If `src` is a client, the node reused the request's envelope
     // without swapping `src` and `dest`.
     const node = isClient(src) ? dest : src;
     const recipient = this.#trafficByNode.get(dest);
-    const key = jsonKey(inReplyTo);
+    const key = jsonKey(body.in_reply_to);
     if (node === src && (recipient?.pendingRpcs.has(key) || recipient?.abandonedIds.has(key))) {
       return undefined;
     }
@@ -285,7 +319,7 @@ export class PendingRequestTracker implements Journal {
       ?.inbox.find(
         (candidate) =>
           isClient(candidate.src) &&
-          candidate.body.msg_id === inReplyTo &&
+          candidate.body.msg_id === body.in_reply_to &&
           body.type === `${candidate.body.type}_ok`,
       );
     return request && { node, client: request.src };
@@ -309,7 +343,7 @@ export class PendingRequestTracker implements Journal {
   getNextMessages(node: EndpointId): NetworkMessage[] {
     const { inbox = [] } = this.#trafficByNode.get(node) ?? {};
     const request = inbox.find(({ body }) => hasMsgId(body));
-    return [...new Set([...inbox.slice(0, 1), ...(request ? [request] : [])])];
+    return [...new Set([inbox[0], request])].filter((message) => message !== undefined);
   }
 
   /**
@@ -321,6 +355,7 @@ export class PendingRequestTracker implements Journal {
     if (!traffic) return undefined;
     const { repliedAt, pendingRpcs, lastCompletedRpcs, lastRpc } = traffic;
     const silentSince = this.silentSince(node, now);
+    // Ignore the RPCs that a silent node sent well before its last reply.
     const from =
       silentSince === undefined ? 0 : silentSince - (1 - SILENCE_FRACTION) * this.#clientTimeout;
     const first = [...pendingRpcs.values()].find(
@@ -332,7 +367,7 @@ export class PendingRequestTracker implements Journal {
 
   /** Returns the first unanswered request to another node that was sent since `from` and had arrived by `to`. */
   findUnansweredRpc(node: EndpointId, from: Nanoseconds, to: Nanoseconds): TrackedRpc | undefined {
-    return [...(this.#trafficByNode.get(node)?.pendingRpcs.values() ?? [])].find(
+    return this.#getPendingRpcs(node).find(
       ({ message: { dest }, requestedAt, arrivedAt = Infinity, replySentAt }) =>
         requestedAt >= from &&
         arrivedAt <= to &&
@@ -348,8 +383,7 @@ export class PendingRequestTracker implements Journal {
   findWaitCycle(node: EndpointId, type: unknown): EndpointId[] | undefined {
     const path = [node];
     for (;;) {
-      const open = [...(this.#trafficByNode.get(path.at(-1) ?? '')?.pendingRpcs.values() ?? [])];
-      const pendingRpc = open.findLast(
+      const pendingRpc = this.#getPendingRpcs(path.at(-1)!).findLast(
         ({ message, replySentAt }) => message.body.type === type && replySentAt === undefined,
       );
       const next = pendingRpc?.message.dest;
@@ -364,7 +398,7 @@ export class PendingRequestTracker implements Journal {
    * optionally restricts the request type.
    */
   findLateReply(node: EndpointId, since: Nanoseconds, type?: unknown): LateReply | undefined {
-    const late = [...(this.#trafficByNode.get(node)?.late.values() ?? [])];
+    const late = [...(this.#trafficByNode.get(node)?.lateReplies.values() ?? [])];
     return late.findLast(
       ({ at, request: { body } }) => at >= since && (type === undefined || body.type === type),
     );
@@ -382,9 +416,9 @@ export class PendingRequestTracker implements Journal {
   isTypeIgnored(type: unknown): boolean {
     if (this.#repliedTypes.has(type)) return false;
     return [...this.#trafficByNode.values()].some(
-      ({ receivedWhileIdle, repliedAt }) =>
-        receivedWhileIdle?.message.body.type === type &&
-        repliedAt > (receivedWhileIdle?.arrivedAt ?? Infinity),
+      ({ possiblyIgnored, repliedAt }) =>
+        possiblyIgnored?.message.body.type === type &&
+        repliedAt > (possiblyIgnored?.arrivedAt ?? Infinity),
     );
   }
 }
@@ -413,18 +447,4 @@ function evictOldest(entries: Set<unknown> | Map<unknown, unknown>): void {
 /** Returns whether two message bodies are equal except for `msg_id`. */
 function hasSamePayload(candidate: Body, other: Body): boolean {
   return isDeepStrictEqual({ ...candidate, msg_id: 0 }, { ...other, msg_id: 0 });
-}
-
-function recordReply(
-  traffic: NodeTraffic,
-  { dest, body }: NetworkMessage,
-  time: Nanoseconds,
-): void {
-  traffic.repliedAt = time;
-  traffic.unanswered--;
-  const index = traffic.inbox.findIndex(
-    ({ src, body: { msg_id: msgId } }) => src === dest && isSameJson(msgId, body.in_reply_to),
-  );
-  // The list is bounded and may not contain the request. In that case, clear the list.
-  traffic.inbox.splice(0, index === -1 ? traffic.inbox.length : index + 1);
 }

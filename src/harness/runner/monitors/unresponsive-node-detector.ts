@@ -6,7 +6,7 @@ import {
   NANOSECONDS_PER_MS,
   NANOSECONDS_PER_SECOND,
 } from '../../cluster/time/clock.ts';
-import type { Journal, NetworkMessage } from '../../cluster/network/network.ts';
+import { type Journal, type NetworkMessage, isReply } from '../../cluster/network/network.ts';
 import { createHintFinding, type Suspicion, addExplanation } from '../../checkers/finding.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { formatCountedNoun, formatWordList } from '../../utils/format.ts';
@@ -135,8 +135,9 @@ export class UnresponsiveNodeDetector implements Journal {
       addExplanation(this.#misdirected, explanation);
     }
     const rpc = this.#requests.sent(message, time);
-    if (rpc?.message === message) this.#rpcTimeouts.recordRequest(rpc);
-    else if (rpc?.arrivedAt !== undefined) {
+    if (rpc && !isReply(message.body)) {
+      this.#rpcTimeouts.recordRequest(rpc);
+    } else if (rpc?.arrivedAt !== undefined) {
       this.#rpcTimeouts.recordReply(message.src, rpc.arrivedAt, time);
     }
     // Unlike `isReply`, this accepts `in_reply_to: null`: such a message also ends a silence.
@@ -191,7 +192,7 @@ export class UnresponsiveNodeDetector implements Journal {
     if (last < since && !(stall.isExplainedByFault && times > 0)) {
       stalls.set(timedOutType, {
         ...stall,
-        downstreamRequest: stall.downstreamRequest ?? timedOut[0]?.asked,
+        downstreamRequest: stall.downstreamRequest ?? timedOut[0]?.downstreamRpc,
         rejectedCas,
         times: stall.times + 1,
       });
