@@ -33,7 +33,7 @@ export interface ArrivedRequest {
 }
 
 /** A reply that doesn't correspond to a pending client request. */
-interface MisdirectedReply {
+export interface MisdirectedReply {
   readonly message: NetworkMessage;
   /**
    * The error in the reply:

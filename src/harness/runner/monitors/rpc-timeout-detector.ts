@@ -57,7 +57,7 @@ export class RpcTimeoutDetector {
     stats.asked++;
     if (this.#requests.isHandled(body.type)) return;
     if (this.#hadFault(src, requestedAt - MIN_RPC_TIMEOUT_NS)) return;
-    stats.example ??= { node: src, asked: rpc, blockedOn: undefined };
+    stats.example ??= { node: src, awaitedRpc: rpc, blockedOn: undefined };
     getOrAdd(stats.retries, src, () => new RetryDetector()).add(rpc);
   }
 
@@ -70,7 +70,7 @@ export class RpcTimeoutDetector {
     stats.timedOut.add(rpc);
     if (stats.example?.blockedOn !== undefined) return;
     const blockedOn = this.#requests.findAwaitedRpc(rpc.message.dest, now)?.message.dest;
-    stats.example = { node, asked: { ...rpc }, blockedOn };
+    stats.example = { node, awaitedRpc: { ...rpc }, blockedOn };
   }
 
   get findings(): Suspicion[] {

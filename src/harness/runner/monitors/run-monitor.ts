@@ -140,8 +140,9 @@ export class RunMonitor {
       true, // The nodes may share state outside the network, such as in a file.
     );
     const loop = this.#loops.finding;
-    const cycle =
-      loop.count > 0 ? this.#unresponsiveNodes.explainLoop(this.#loops.loopingType) : undefined;
+    const { findings: timedOut, cycle } = this.#unresponsiveNodes.conclude(
+      this.hasLoop ? { type: this.#loops.loopingType } : undefined,
+    );
     if (cycle) {
       const [, ...more] = loop.evidence[0]?.why ?? [];
       loop.sentence = cycle;
@@ -151,7 +152,6 @@ export class RunMonitor {
       resolveTestWorkload(options).isShared && nodeCount > 1 && this.#areAllNodesMonitored;
     if (needsReplication && nodesSentNothing)
       noReplication.add({}, 'The nodes sent no messages to each other');
-    const timedOut = this.#unresponsiveNodes.findings;
     const blocked = this.#findBlockedNodes(timedOut);
     return [...hints, loop, this.#messageGrowth.finding, ...timedOut, blocked, noReplication];
   }

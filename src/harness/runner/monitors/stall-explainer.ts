@@ -1,0 +1,218 @@
+import type { EndpointId, Body } from '../../../node/wire/message.ts';
+import { quote } from '../../../node/wire/quote.ts';
+import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
+import { type NetworkMessage, omitMsgId } from '../../cluster/network/network.ts';
+import { formatCountedNoun, formatWordList } from '../../utils/format.ts';
+import { describeRpcWait, type RpcWait, type NodeActivity } from './describe-wait.ts';
+import type {
+  TrackedRpc,
+  PendingRequestTracker,
+  MisdirectedReply,
+} from './pending-request-tracker.ts';
+
+/** A period in which a node left requests unanswered, and the request that it was waiting on. */
+export interface Stall extends RpcWait {
+  since: Nanoseconds;
+  /** Whether an injected fault may explain the missing replies. */
+  isExplainedByFault: boolean;
+  /** The request that the node sent on behalf of the client that timed out. */
+  downstreamRpc?: TrackedRpc | undefined;
+  /**
+   * The timed-out requests whose last service call was a rejected `cas`: an example and the count.
+   */
+  rejectedCas?: { call: TrackedRpc; count: number } | undefined;
+}
+
+/** A period in which a node sent no replies at all. */
+export interface Silence extends Stall {
+  /** When the node resumed replying, if it did. */
+  until?: Nanoseconds;
+  /**
+   * The first message that the node received after the last one it replied to, and the first
+   * unanswered request.
+   */
+  nextMessages: readonly NetworkMessage[];
+  /** When the silence was detected. `cpuTimeMs` is the node's total CPU time at that moment. */
+  noticedAt: Nanoseconds;
+  cpuTimeMs: number | undefined;
+}
+
+/** A stall of the requests of one type. */
+export interface RequestStall extends Stall {
+  timeoutCount: number;
+}
+
+/** The client requests that one node replied to or left unanswered, by request type. */
+export interface ReplyStats {
+  replies: Map<string, { count: number; lastAt: Nanoseconds }>;
+  stalls: Map<string, RequestStall>;
+}
+
+/** A malformed or misdirected reply, with a description of the error. */
+export interface InvalidReply {
+  at: Nanoseconds;
+  text: string;
+}
+
+interface ExplainerContext {
+  requests: PendingRequestTracker;
+  invalidReplies: ReadonlyMap<EndpointId, InvalidReply>;
+  /** The type of request that nodes forward in a cycle, if a cycle was found. */
+  cycleType: unknown;
+  loadBeganAt: Nanoseconds;
+  replyTimeoutMs: number;
+  causeOfMessageLoss:
+    | ((message: NetworkMessage, sentAt: Nanoseconds) => string | undefined)
+    | undefined;
+}
+
+/** Describes the replies that a node failed to send, with the most specific cause that is known. */
+export class StallExplainer {
+  readonly #context: ExplainerContext;
+
+  constructor(context: ExplainerContext) {
+    this.#context = context;
+  }
+
+  /** Explains why a node that replies to other requests doesn't reply to those of one type. */
+  explainStall(type: string, stall: RequestStall, { replies }: ReplyStats): string {
+    const repliedText = formatWordList(
+      [...replies].map(([name, { count }]) => formatCountedNoun(count, `${name} request`)),
+    );
+    const missingText = replies.has(type)
+      ? `to any ${type} request since ${this.#formatTime(stall.since)}`
+      : `to ${formatCountedNoun(stall.timeoutCount, `${type} request`)}`;
+    const summary = `${stall.node} replied to ${repliedText}, but not ${missingText}`;
+    const cause =
+      this.#findInvalidReply(stall) ??
+      describeRejectedCas(stall) ??
+      describeErrorReply(stall) ??
+      this.#describeWait(stall, 'alive');
+    if (cause) return `${summary}. ${cause}`;
+    const lateReply = this.#describeLateReply(stall, type);
+    return lateReply
+      ? `${summary} before the client timeout. ${lateReply}`
+      : `${summary}. Check that its ${type} handler sends a reply`;
+  }
+
+  /**
+   * Explains why a node sent no replies at all.
+   *
+   * @param isBusy Whether the node kept using CPU.
+   */
+  explainSilence(silence: Silence, { stalls }: ReplyStats, isBusy: boolean): string {
+    const invalidReply = this.#findInvalidReply(silence);
+    if (invalidReply) return invalidReply;
+    const summary = this.#summarizeSilence(silence);
+    const rejectedCas = [...stalls.values()].map(describeRejectedCas).find(Boolean);
+    if (rejectedCas && !isBusy) return `${summary}. ${rejectedCas}`;
+    const wait = this.#describeWait(silence, isBusy ? 'busy' : 'silent');
+    if (wait) return `${summary}. ${wait}`;
+    const lateReply = this.#describeLateReply(silence);
+    if (lateReply && !isBusy) return lateReply;
+    const [first, request] = silence.nextMessages.map(
+      ({ src, body }) => `${quote(body)} from ${src}`,
+    );
+    const next = first ? `. The next message it received was ${first}` : '';
+    const requestText = request ? `, and the first unanswered request was ${request}` : '';
+    const advice = isBusy
+      ? 'The node has been using CPU ever since. Check for an infinite loop'
+      : 'Check whether the handler sleeps, waits for a lock, swallows an error, or returns without replying';
+    return `${summary}${next}${requestText}. ${advice}`;
+  }
+
+  #summarizeSilence({ node, since, until, awaitedRpc }: Silence): string {
+    const start = this.#formatTime(Math.max(since, awaitedRpc?.requestedAt ?? 0));
+    return until === undefined
+      ? `${node} has sent no replies since ${start}`
+      : `${node} sent no replies from ${start} to ${this.#formatTime(until)}`;
+  }
+
+  #describeWait(stall: Stall, activity: NodeActivity): string | undefined {
+    if (!stall.awaitedRpc) return undefined;
+    const { requests, cycleType, causeOfMessageLoss } = this.#context;
+    const { message, requestedAt } = stall.awaitedRpc;
+    const { dest, body } = message;
+    if (body.type === cycleType) {
+      return `${stall.node} sent ${quote(body)} to ${dest}, and ${dest} sends the same request before it replies`;
+    }
+    const wait = { ...stall, lossCause: causeOfMessageLoss?.(message, requestedAt) };
+    return describeRpcWait(wait, (type) => requests.isTypeIgnored(type), activity);
+  }
+
+  /** Describes a reply that was sent after the client timed out, if there was one. */
+  #describeLateReply({ node, since }: Stall, type?: string): string | undefined {
+    const late = this.#context.requests.findLateReply(node, since, type);
+    if (!late) return undefined;
+    const { request, afterSeconds } = late;
+    return `${node} took ${afterSeconds.toFixed(1)} s to reply to ${quote(request.body)} from ${request.src}, but clients time out after ${this.#context.replyTimeoutMs / 1000} s`;
+  }
+
+  #findInvalidReply({ node, since }: Stall): string | undefined {
+    const reply = this.#context.invalidReplies.get(node);
+    return reply && reply.at >= since ? reply.text : undefined;
+  }
+
+  #formatTime(time: Nanoseconds): string {
+    const seconds = (time - this.#context.loadBeganAt) / NANOSECONDS_PER_SECOND;
+    return seconds < 0 ? 'the start of the test' : `${seconds.toFixed(1)} s`;
+  }
+}
+
+/** Explains missing replies if at least half of them followed a rejected `cas` that the node didn't retry. */
+function describeRejectedCas({
+  node,
+  rejectedCas,
+  timeoutCount,
+}: RequestStall): string | undefined {
+  if (!rejectedCas || rejectedCas.count < timeoutCount / 2) return undefined;
+  const { message, reply } = rejectedCas.call;
+  return (
+    `${message.dest} rejected ${quote(message.body)} (${String(reply?.text ?? quote(reply))}), and ${node} neither retried nor replied to the client. ` +
+    'When a cas fails, read the key and retry, or reply with an error'
+  );
+}
+
+/**
+ * Describes an error that a node received while handling a client request that it then never
+ * replied to.
+ */
+function describeErrorReply({ node, downstreamRpc }: Stall): string | undefined {
+  const { message, reply } = downstreamRpc ?? {};
+  if (!message || reply?.type !== 'error') return undefined;
+  const { dest, body } = message;
+  return `${dest} rejected ${quote(body)} (${String(reply.text ?? quote(reply))}). Check that ${node} still replies to the client after this error`;
+}
+
+/** Describes nodes that each wait for the next one to answer the same request. */
+export function describeWaitCycle(cycle: readonly EndpointId[], request: Body): string {
+  const edges = cycle.map(
+    (node, index) => `${node} waits for ${cycle[(index + 1) % cycle.length]}`,
+  );
+  const cycleText = cycle.length === 1 ? `${cycle[0]} waits for itself` : formatWordList(edges);
+  return `Request cycle: ${cycleText}. Each node sends ${quote(omitMsgId(request))} before it replies, so no reply is ever sent`;
+}
+
+/** Describes a reply that went to an endpoint other than the waiting client. */
+export function describeWrongRecipient(
+  node: EndpointId,
+  { dest, body }: NetworkMessage,
+  client: EndpointId,
+): string {
+  return `${node} sent the reply ${quote(body)} to ${dest}, but ${client} is waiting for it. Set the reply's dest to the request's src`;
+}
+
+/** Describes the reply that a node sent instead of the one that a client's request needed. */
+export function describeMisdirectedReply(
+  node: EndpointId,
+  { src: client, body: request }: NetworkMessage,
+  { kind, message: reply, request: otherRequest }: MisdirectedReply,
+): string {
+  if (kind === 'not asked') return describeWrongRecipient(node, reply, client);
+  const { dest, body } = reply;
+  const sent =
+    kind === 'second'
+      ? `replied twice to request ${String(body.in_reply_to)} from ${dest}`
+      : `replied to ${quote(otherRequest)} from ${dest} with ${quote(body.type)}`;
+  return `${node} ${sent}, and never replied to ${quote(request)} from ${client}. Check whether it stores the request in a variable that the next request overwrites`;
+}
