@@ -1,5 +1,5 @@
 import { formatAsJson } from './printable-result.ts';
-import { type Finding, Suspicion, mergeValidity } from './finding.ts';
+import { type Finding, Suspicion, mergeValidity, type Rules, type Validity } from './finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import { HistoryOperationTracker } from '../history/operation-tracker.ts';
 import {
@@ -11,10 +11,26 @@ import {
 } from './checker.ts';
 import { formatCountedNoun } from '../utils/format.ts';
 import { type AvailabilityGoal, OperationCounter } from './operation-counter.ts';
-import { getFindingTraits } from './finding-types.ts';
+import { getFindingTraits, hasType } from './finding-types.ts';
 
 /** Statistics about a run that can't be derived from its history. */
 type RunStats = Pick<Results, 'net' | 'nemesis' | 'unanswered'>;
+
+/** What the harness observed during a run, apart from its history. */
+interface RunObservations {
+  /**
+   * Why the test stopped early, if it did. It replaces the checkers' findings, because data that
+   * looks lost may still have been in flight.
+   */
+  abortFinding?: Finding | undefined;
+  /** Possible causes. Those that violate no rule are reported only if the test is not valid. */
+  causes?: readonly Finding[];
+  /**
+   * Whether the harness dropped messages other than through a fault. If so, the harness may have
+   * caused the anomalies, so Maelstrom's verdict on them becomes unknown.
+   */
+  hasDroppedMessages?: boolean;
+}
 
 /**
  * A gap this long between events is taken to be the recovery period before the final operations,
@@ -76,57 +92,36 @@ export class TestChecker {
    * Returns the results of the test.
    *
    * @param runStats Message and nemesis statistics to include in the results.
-   * @param abortFinding Why the test stopped early, if it did. It replaces the checkers' findings,
-   *   because data that looks lost may still have been in flight.
-   * @param causes Possible causes of the findings. Causes that violate no rule are reported only if
-   *   the test is not valid.
-   * @param isAltered Whether the harness dropped messages other than through a fault. If so, the
-   *   harness may have caused the anomalies, so Maelstrom's verdict on them becomes unknown.
    */
   conclude(
     runStats: RunStats = {},
-    abortFinding?: Finding,
-    causes: readonly Finding[] = [],
-    isAltered = false,
+    { abortFinding, causes = [], hasDroppedMessages = false }: RunObservations = {},
   ): Results {
     const {
-      findings: common,
+      findings: statsFindings,
       stats,
       availability,
     } = this.#counts.conclude(this.#goal, runStats.nemesis !== undefined);
     const result = this.#checker.conclude(this.#nodes);
-    const { findings, figures = {}, summary, slowest } = result;
-    const hasOccurred = ({ count }: Finding) => count > 0;
-    const workloadFindings = isAltered ? findings.map(downgradeToUnknown) : findings;
-    const isWrong = findings.some((finding) => hasOccurred(finding) && finding.strict === false);
-    // After a failure, a fault may be the cause even if no effect was counted.
-    const ineffective = isWrong ? [] : [findIneffectiveFaults(runStats)];
-    const reportedFindings = (
-      abortFinding ? [abortFinding] : [...workloadFindings, ...common, ...ineffective]
-    ).filter(hasOccurred);
-    const isContradicted = reportedFindings.some(isContradiction);
-    const reportedCauses = selectCauses(reportedFindings, causes.filter(hasOccurred));
-    const comesAfter = ({ type }: Finding) =>
-      abortFinding !== undefined || (isContradicted && getFindingTraits(type).isDelay);
-    // List causes before their effects, unless the test was aborted or a delay can't explain the
-    // anomaly.
-    const orderedFindings = [
-      ...reportedCauses.filter((cause) => !comesAfter(cause)),
-      ...reportedFindings,
-      ...reportedCauses.filter(comesAfter),
-    ];
-    const verdict = mergeValidity(
-      workloadFindings.filter(hasOccurred).map(({ maelstrom }) => maelstrom),
-    );
+    const { figures = {}, summary, slowest } = result;
+    const anomalies = result.findings
+      .map((finding) => (hasDroppedMessages ? downgradeToUnknown(finding) : finding))
+      .filter(hasOccurred);
+    const findings = abortFinding
+      ? listAbortWithCauses(abortFinding, causes)
+      : orderWithCauses(selectFindings(anomalies, statsFindings, runStats), causes);
     return {
-      'valid?': mergeValidity(orderedFindings.map(({ maelstrom }) => maelstrom)),
-      'strictly-valid?': mergeValidity(orderedFindings.map(({ strict }) => strict)),
-      findings: orderedFindings,
+      'valid?': mergeVerdicts(findings, 'maelstrom'),
+      'strictly-valid?': mergeVerdicts(findings, 'strict'),
+      findings,
       success:
         result.success ?? `No anomalies found in ${formatCountedNoun(stats.count, 'operation')}`,
       stats,
       availability,
-      workload: { 'valid?': abortFinding ? 'unknown' : verdict, ...figures },
+      workload: {
+        'valid?': abortFinding ? 'unknown' : mergeVerdicts(anomalies, 'maelstrom'),
+        ...figures,
+      },
       summary: summary ?? formatFigures(figures),
       ...(slowest && { slowest }),
       ...runStats,
@@ -134,10 +129,44 @@ export class TestChecker {
   }
 }
 
+const hasOccurred = ({ count }: Finding) => count > 0;
+
+function mergeVerdicts(findings: readonly Finding[], rules: Rules): Validity {
+  return mergeValidity(findings.map((finding) => finding[rules]));
+}
+
+/** Returns the findings of a test that ran to its end. */
+function selectFindings(
+  anomalies: readonly Finding[],
+  statsFindings: readonly Finding[],
+  runStats: RunStats,
+): Finding[] {
+  const findings = [...anomalies, ...statsFindings];
+  // After a failure, a fault may be the cause even if no effect was counted.
+  if (mergeVerdicts(anomalies, 'strict') !== false) findings.push(findIneffectiveFaults(runStats));
+  return findings.filter(hasOccurred);
+}
+
+/** Lists the reason that a test stopped early, followed by its causes. */
+function listAbortWithCauses(abortFinding: Finding, causes: readonly Finding[]): Finding[] {
+  const findings = [abortFinding].filter(hasOccurred);
+  return [...findings, ...selectCauses(findings, causes)];
+}
+
+/** Lists causes before their effects. A delay can't explain a contradiction, so it follows one. */
+function orderWithCauses(findings: readonly Finding[], candidates: readonly Finding[]): Finding[] {
+  const causes = selectCauses(findings, candidates);
+  if (!findings.some(isContradiction)) return [...causes, ...findings];
+  const isDelay = ({ type }: Finding) => getFindingTraits(type).isDelay;
+  return [...causes.filter((cause) => !isDelay(cause)), ...findings, ...causes.filter(isDelay)];
+}
+
 /** Returns whether a finding shows contradictory replies, as opposed to missing data. */
-function isContradiction({ type, maelstrom, evidence }: Finding): boolean {
-  const kinds = evidence.flatMap(({ picture }) => picture?.kind ?? []);
-  return maelstrom === false && type !== 'unseen' && kinds.some((kind) => kind !== 'sums');
+function isContradiction(finding: Finding): boolean {
+  if (finding.maelstrom !== false || hasType(finding, 'unseen')) return false;
+  // Every kind of diagram shows operations that conflict, except that a sum can simply be short.
+  const diagramKinds = finding.evidence.flatMap(({ picture }) => picture?.kind ?? []);
+  return diagramKinds.some((kind) => kind !== 'sums');
 }
 
 /** Returns a copy of the finding with an invalid Maelstrom verdict downgraded to unknown. */
@@ -151,10 +180,11 @@ function formatFigures(figures: Record<string, unknown>): CheckerSummaryLine[] {
 }
 
 /** Returns the causes to report, each with a verdict at least as severe as that of the findings. */
-function selectCauses(findings: readonly Finding[], causes: readonly Finding[]): Finding[] {
-  const maelstrom = mergeValidity(findings.map((finding) => finding.maelstrom));
+function selectCauses(findings: readonly Finding[], candidates: readonly Finding[]): Finding[] {
+  const causes = candidates.filter(hasOccurred);
+  const maelstrom = mergeVerdicts(findings, 'maelstrom');
   // Include the causes, because a harmless cause may explain another cause that violates a rule.
-  const strict = mergeValidity([...findings, ...causes].map((finding) => finding.strict));
+  const strict = mergeVerdicts([...findings, ...causes], 'strict');
   return causes
     .filter((cause) => maelstrom !== true || strict === false || cause.strict !== true)
     .map((cause) => ({
@@ -170,19 +200,18 @@ const MISSED_PARTITION_HINT =
   'No node sent a message across a partition while it was active. Run the test again to partition different links at different times.';
 
 /** Returns a finding for the faults that had no effect and were therefore not tested. */
-function findIneffectiveFaults({
-  nemesis: { affected } = { affected: {} },
-  net,
-}: RunStats): Finding {
+function findIneffectiveFaults({ nemesis, net }: RunStats): Finding {
+  const affected = nemesis?.affected ?? {};
   const { servers, services } = net ?? {};
   const areIndependent = (servers?.['msg-count'] ?? 0) === (services?.['msg-count'] ?? 0);
   const ineffective = Object.keys(affected).filter((fault) => affected[fault] === 0);
+  // A partition can't affect nodes that never communicate with each other.
+  const isExpected = ineffective.every((fault) => fault === 'partition' && areIndependent);
   const finding = new Suspicion(
     'untested',
     'Some faults had no effect, so this test does not show whether the nodes tolerate them.',
     true,
-    // A partition can't affect nodes that never communicate with each other.
-    ineffective.every((fault) => fault === 'partition' && areIndependent) || 'unknown',
+    isExpected ? true : 'unknown',
   );
   for (const fault of ineffective) {
     finding.add({

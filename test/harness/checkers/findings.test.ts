@@ -420,14 +420,14 @@ describe('TestChecker', () => {
     silent?.add({});
     const checker = new TestChecker({ conclude: () => ({ findings: [anomaly as Suspicion] }) });
     for (const event of buildSequentialHistory(halfSuccessful)) checker.add(event);
-    const { findings } = checker.conclude({}, undefined, [silent as Suspicion]);
+    const { findings } = checker.conclude({}, { causes: [silent as Suspicion] });
     expect(findings.map(({ type }) => type)).toEqual(types);
   });
 
   it('reports only the interruption when a test is aborted', () => {
     const results = createChecker([['add', 1, 'fail']]).conclude(
       {},
-      createUnknownFinding('stopped', 'Ctrl+C'),
+      { abortFinding: createUnknownFinding('stopped', 'Ctrl+C') },
     );
     expect(getVerdictsByFinding(results)).toEqual({ stopped: ['unknown', 'unknown'] });
     expect(results['valid?']).toBe('unknown');

@@ -44,7 +44,7 @@ describe('getRunVerdict', () => {
     const emptyChecker: Checker = { conclude: () => ({ findings: [] }) };
     const results = new TestChecker(emptyChecker).conclude(
       {},
-      createUnknownFinding('stopped', 'interrupted'),
+      { abortFinding: createUnknownFinding('stopped', 'interrupted') },
     );
     expect(getRunVerdict(results, 'maelstrom')).toEqual({
       'valid?': 'unknown',
