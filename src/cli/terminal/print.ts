@@ -1,11 +1,11 @@
 import type { Validity } from '../../harness/checkers/finding.ts';
 import type { Verdict } from '../../harness/checkers/checker.ts';
-import { exitStatuses } from '../../harness/results/summary/describe-findings.ts';
 import {
   formatClosingLine,
   formatVerdictHeadline,
 } from '../../harness/results/summary/describe-verdict.ts';
 import { type Row, formatSummaryRows } from '../../harness/results/summary/format-rows.ts';
+import { exitStatuses } from '../../harness/results/summary/run-verdict.ts';
 import { stdoutScreen } from './screen.ts';
 
 export function print(text: string): void {

@@ -9,7 +9,8 @@ import type { Workload } from '../workloads/workload.ts';
 import { findWorkload } from '../workloads/find-workload.ts';
 import { formatRunState, type ListedRun } from '../results/list-runs.ts';
 import { INSPECTION_FILE } from '../results/run-writer.ts';
-import { readResults, summarizeSavedRun } from '../results/summary/describe-findings.ts';
+import { readResults } from '../results/saved-run.ts';
+import { summarizeSavedRun } from '../results/summary/run-verdict.ts';
 import { findComparableRuns, getComparisonUrl } from './comparison-page.ts';
 import { parseRunTimestamp, formatLocalTimestamp, getRunUrlPath } from './run-names.ts';
 

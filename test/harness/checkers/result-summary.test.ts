@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { Suspicion } from '../../../src/harness/checkers/finding.ts';
 import { TestChecker } from '../../../src/harness/checkers/test-checker.ts';
-import { summarizeResults } from '../../../src/harness/results/summary/describe-findings.ts';
+import { summarizeResults } from '../../../src/harness/results/summary/run-verdict.ts';
 import { buildSequentialHistory } from '../../support/histories/sequential-history.ts';
 import { checkWorkloadHistory, readRecorded } from '../../support/histories/recorded.ts';
 

@@ -17,7 +17,7 @@ import { redactPaths } from '../redact-paths.ts';
 import { openRunFolder } from '../run-folder.ts';
 import { type JournalLine, readJournal } from '../../results/read-journal.ts';
 import type { RunFolder } from '../../results/saved-run.ts';
-import { summarizeSavedRun } from '../../results/summary/describe-findings.ts';
+import { summarizeSavedRun } from '../../results/summary/run-verdict.ts';
 import type { ComparedRun, Comparison, JournalEvent } from './comparison-data.ts';
 import { findDivergence } from './find-divergence.ts';
 import { describeDivergence } from './describe-divergence.ts';

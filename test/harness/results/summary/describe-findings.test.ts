@@ -2,10 +2,10 @@ import { describe, expect, it } from '@jest/globals';
 import {
   buildFindingRows,
   buildShortFindingRows,
-  getRunVerdict,
 } from '../../../../src/harness/results/summary/describe-findings.ts';
 import { buildStatisticsRows } from '../../../../src/harness/results/summary/statistics-rows.ts';
 import { formatSummaryRows } from '../../../../src/harness/results/summary/format-rows.ts';
+import { getRunVerdict } from '../../../../src/harness/results/summary/run-verdict.ts';
 import {
   type Evidence,
   Suspicion,

@@ -7,9 +7,9 @@ import {
   createUnknownFinding,
 } from '../../../../src/harness/checkers/finding.ts';
 import { TestChecker } from '../../../../src/harness/checkers/test-checker.ts';
-import { getRunVerdict } from '../../../../src/harness/results/summary/describe-findings.ts';
 import { describeOutcome } from '../../../../src/harness/results/summary/describe-outcome.ts';
 import { formatClosingLine } from '../../../../src/harness/results/summary/describe-verdict.ts';
+import { getRunVerdict } from '../../../../src/harness/results/summary/run-verdict.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
 
 function createFinding(type: string, problem: string, evidence: Evidence = {}, sentence?: string) {

@@ -7,7 +7,7 @@ import { SimulatedClock } from '../../../../src/harness/cluster/time/simulated-c
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
 import { explainRun } from '../../../../src/harness/report/explain-run.ts';
 import { RunWriter } from '../../../../src/harness/results/run-writer.ts';
-import { summarizeResults } from '../../../../src/harness/results/summary/describe-findings.ts';
+import { summarizeResults } from '../../../../src/harness/results/summary/run-verdict.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
 import { type TestOutcome, TestRun } from '../../../../src/harness/runner/test-run.ts';
 import type { Body } from '../../../../src/node/wire/message.ts';
