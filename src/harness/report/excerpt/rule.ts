@@ -20,8 +20,26 @@ export interface ClientOperation {
 export interface ExcerptRule {
   /** Called for the invocation and for the completion of each operation. */
   observe(operation: ClientOperation, event: HistoryEvent): void;
-  /** Returns the selections in order of importance. */
+  /**
+   * Returns the selections in order of importance. Each message is also offered to them in this
+   * order, so a condition that reads an earlier selection may already find the message there.
+   */
   select(): Selection[];
+}
+
+/** Selects an operation's first request. */
+export function selectRequest({
+  node,
+  requestType,
+  rank,
+  invokedAt,
+  endedAt,
+}: ClientOperation): Selection {
+  let skipped = 0;
+  return select('first', 1, ({ time, src, dest, body }) => {
+    if (time < invokedAt || time > endedAt || dest !== node || !isClient(src)) return false;
+    return (requestType ?? body.type) === body.type && skipped++ === rank;
+  });
 }
 
 /**
@@ -29,14 +47,11 @@ export interface ExcerptRule {
  * node's messages until it starts on another request after the operation.
  */
 export function selectOperation(
-  { node, requestType, rank, invokedAt, endedAt }: ClientOperation,
+  operation: ClientOperation,
   trafficLimit: number,
 ): [request: Selection, traffic: Selection] {
-  let skipped = 0;
-  const request = select('first', 1, ({ time, src, dest, body }) => {
-    if (time < invokedAt || time > endedAt || dest !== node || !isClient(src)) return false;
-    return (requestType ?? body.type) === body.type && skipped++ === rank;
-  });
+  const { node, endedAt } = operation;
+  const request = selectRequest(operation);
   let isOver = false;
   const traffic = select('first', trafficLimit, (message) => {
     const first = request.exchanges[0]?.message;
