@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../history/history.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
 import { getNodeForProcess, resolveTestWorkload } from '../../runner/test-options.ts';
 import { type ClientOperation, type ExcerptRule, selectOperation } from './rule.ts';
-import { createSumRule } from './sum-rule.ts';
+import { SumRule } from './sum-rule.ts';
 import { createEvidenceRule } from './evidence-rule.ts';
 import { createMissingValueRule } from './missing-value-rule.ts';
 
@@ -19,7 +19,7 @@ export function chooseRule(
   const [evidence = {}] = finding.evidence;
   const { isMissingValue, isDelay } = getFindingTraits(finding.type);
   const { adding, departures } = resolveTestWorkload(options);
-  if (evidence.picture?.kind === 'sums') return createSumRule(evidence.event);
+  if (evidence.picture?.kind === 'sums') return new SumRule(evidence.event);
   if (isMissingValue && adding && 'value' in evidence) {
     const [reader] = [evidence.process ?? []].flat().map((id) => getNodeForProcess(id, options));
     return createMissingValueRule(evidence.value, adding, reader);
