@@ -31,6 +31,20 @@ interface Audit {
   reached?: string[];
 }
 
+/** The actor that was audited, and the client process that asked. */
+interface AuditSource {
+  actor: unknown;
+  process: number;
+}
+
+/** What the audits show about the events that clients sent. */
+interface AppliedEvents {
+  /** How many times each event was applied, by idempotency key. */
+  applyCounts: ReadonlyMap<string, number>;
+  /** The actors whose journal was read, or that are known not to exist. */
+  auditedActors: ReadonlySet<unknown>;
+}
+
 /** How overdue a timer may be at the final audit before it is reported as lost. */
 const MAX_OVERDUE_MS = 2000;
 
@@ -49,14 +63,14 @@ export class ActorsChecker implements Checker {
     lost: new Suspicion('lost', 'Acknowledged events were never applied.'),
     repeated: new Suspicion('repeated', 'Events were applied more than once.'),
     refused: new Suspicion('refused', 'Events were applied even though they were rejected.'),
-    early: new Suspicion('early timer', 'Timers fired early.'),
-    again: new Suspicion('repeated timer', 'Timers fired more than once.'),
-    late: new Suspicion('lost timer', 'Overdue timers never fired.'),
-    wrong: new Suspicion(
+    earlyTimer: new Suspicion('early timer', 'Timers fired early.'),
+    repeatedTimer: new Suspicion('repeated timer', 'Timers fired more than once.'),
+    lostTimer: new Suspicion('lost timer', 'Overdue timers never fired.'),
+    wrongState: new Suspicion(
       'wrong state',
       `Replaying the events of an actor produced a different state. ${REPLAY_ADVICE}.`,
     ),
-    unseen: new Suspicion(
+    nothingSeen: new Suspicion(
       'nothing seen',
       'No actor could be checked by replaying its events in XState.',
       'unknown',
@@ -68,9 +82,7 @@ export class ActorsChecker implements Checker {
   readonly #reached = new Set<string>();
 
   begin(operation: HistoryOperation): void {
-    if (operation.f !== 'send') return;
-    const [, number] = operation.asked as [string, number];
-    this.#sent.set(String(number), operation);
+    if (operation.f === 'send') this.#sent.set(parseSend(operation).key, operation);
   }
 
   end(operation: HistoryOperation): void {
@@ -78,34 +90,10 @@ export class ActorsChecker implements Checker {
   }
 
   conclude(): CheckResult {
-    /** How many times each event was applied, across all audited actors. */
-    const applyCounts = new Map<string, number>();
-    const auditedActors = new Set<unknown>();
-    for (const { asked, outcome, completion, process } of this.#audits) {
-      const [reason] = (completion?.error ?? []) as string[];
-      if (outcome === 'ok' || reason === 'key-does-not-exist') auditedActors.add(asked);
-      // Every actor is created with a journal. If it has none, the original actor was lost and
-      // replaced.
-      if (reason === 'precondition-failed') this.#findings.lost.add({ actor: asked, process });
-      if (outcome === 'ok')
-        this.#checkAudit(completion?.value as Audit, { actor: asked, process }, applyCounts);
-    }
-    if (this.#replayedCount === 0) this.#findings.unseen.add({});
-    const sendErrors = [...this.#sent.values()].map(({ completion }) => completion?.error);
-    const [, errorText] =
-      (sendErrors.every(Boolean) ? (sendErrors[0] as string[]) : undefined) ?? [];
-    if (errorText !== undefined)
-      this.#findings.unseen.problem = `No event was applied: ${errorText}.`;
-    for (const [key, { asked, outcome, completion, process }] of this.#sent) {
-      const [actor] = asked as [string];
-      const [, , type, taken] = (completion?.value ?? []) as [string, number, string, boolean];
-      const times = applyCounts.get(key) ?? 0;
-      const evidence = { actor, event: completion?.index ?? -1, type, process };
-      if (times > 1) this.#findings.repeated.add({ ...evidence, times });
-      if (outcome === 'ok' && taken && times === 0 && auditedActors.has(actor))
-        this.#findings.lost.add(evidence);
-      if (outcome === 'fail' && times > 0) this.#findings.refused.add(evidence);
-    }
+    const applied = this.#checkAudits();
+    this.#checkSends(applied);
+    this.#checkCoverage();
+    const { auditedActors } = applied;
     const { size: sent } = this.#sent;
     const unreached = [...this.#statesAndTimers].filter(
       (stateOrTimer) => !this.#reached.has(stateOrTimer),
@@ -131,24 +119,68 @@ export class ActorsChecker implements Checker {
     };
   }
 
-  #checkAudit(
-    { journal, view, replayed, overdueMs, places = [], reached = [] }: Audit,
-    source: { actor: unknown; process: number },
-    applyCounts: Map<string, number>,
-  ): void {
-    const [, ...entries] = journal as JournalEntry[];
-    const timers = new Set<string>();
-    for (const { at, key, due = [] } of entries) {
-      if (key !== undefined) applyCounts.set(key, (applyCounts.get(key) ?? 0) + 1);
+  #checkAudits(): AppliedEvents {
+    const applyCounts = new Map<string, number>();
+    const auditedActors = new Set<unknown>();
+    for (const operation of this.#audits) {
+      const { asked: actor, outcome, completion, process } = operation;
+      const error = parseError(operation);
+      if (outcome === 'ok' || error.name === 'key-does-not-exist') auditedActors.add(actor);
+      // Every actor is created with a journal. If it has none, the original actor was lost and
+      // replaced.
+      if (error.name === 'precondition-failed') this.#findings.lost.add({ actor, process });
+      if (outcome !== 'ok') continue;
+      const audit = completion?.value as Audit;
+      const [_creation, ...entries] = audit.journal as JournalEntry[];
+      for (const { key } of entries) {
+        if (key !== undefined) applyCounts.set(key, (applyCounts.get(key) ?? 0) + 1);
+      }
+      this.#checkTimers(entries, audit.overdueMs, { actor, process });
+      this.#checkState(audit, { actor, process });
+    }
+    return { applyCounts, auditedActors };
+  }
+
+  #checkSends({ applyCounts, auditedActors }: AppliedEvents): void {
+    const { repeated, lost, refused } = this.#findings;
+    for (const [key, operation] of this.#sent) {
+      const { outcome, completion, process } = operation;
+      const { actor, type, wasTaken } = parseSend(operation);
+      const times = applyCounts.get(key) ?? 0;
+      const evidence = { actor, event: completion?.index ?? -1, type, process };
+      if (times > 1) repeated.add({ ...evidence, times });
+      if (outcome === 'ok' && wasTaken && times === 0 && auditedActors.has(actor)) {
+        lost.add(evidence);
+      }
+      if (outcome === 'fail' && times > 0) refused.add(evidence);
+    }
+  }
+
+  /** Reports a test that replayed no actor. If every send failed, the first error is the reason. */
+  #checkCoverage(): void {
+    const { nothingSeen } = this.#findings;
+    if (this.#replayedCount === 0) nothingSeen.add({});
+    const sends = [...this.#sent.values()];
+    if (!sends[0] || !sends.every(({ completion }) => completion?.error)) return;
+    const { text } = parseError(sends[0]);
+    if (text !== undefined) nothingSeen.problem = `No event was applied: ${text}.`;
+  }
+
+  #checkTimers(entries: readonly JournalEntry[], overdueMs: number, source: AuditSource): void {
+    const { repeatedTimer, earlyTimer, lostTimer } = this.#findings;
+    const fired = new Set<unknown>();
+    for (const { at, due = [] } of entries) {
       for (const timer of due) {
-        const name = jsonKey(timer) as string;
-        if (timers.has(name)) this.#findings.again.add({ ...source, timer: timer.id });
-        timers.add(name);
-        if (at < timer.at)
-          this.#findings.early.add({ ...source, timer: timer.id, ms: timer.at - at });
+        const key = jsonKey(timer);
+        if (fired.has(key)) repeatedTimer.add({ ...source, timer: timer.id });
+        fired.add(key);
+        if (at < timer.at) earlyTimer.add({ ...source, timer: timer.id, ms: timer.at - at });
       }
     }
-    if (overdueMs > MAX_OVERDUE_MS) this.#findings.late.add({ ...source, ms: overdueMs });
+    if (overdueMs > MAX_OVERDUE_MS) lostTimer.add({ ...source, ms: overdueMs });
+  }
+
+  #checkState({ view, replayed, places = [], reached = [] }: Audit, source: AuditSource): void {
     for (const stateOrTimer of places) this.#statesAndTimers.add(stateOrTimer);
     for (const stateOrTimer of reached) this.#reached.add(stateOrTimer);
     if (!replayed) return;
@@ -156,11 +188,25 @@ export class ActorsChecker implements Checker {
     const difference = findFirstDifference(view, replayed);
     if (!difference) return;
     const { part, value, expected } = difference;
-    this.#findings.wrong.add(
+    this.#findings.wrongState.add(
       { ...source, ...difference },
       `Actor ${String(source.actor)} has ${part} = ${stringifyExact(value ?? null)}, but replaying its events produces ${stringifyExact(expected ?? null)}. ${REPLAY_ADVICE}`,
     );
   }
+}
+
+/** The value of a `send` operation. Only a successful completion has the last two elements. */
+type SendValue = [actor: string, eventNumber: number, type?: string, wasTaken?: boolean];
+
+function parseSend({ asked, completion }: HistoryOperation) {
+  const [actor, eventNumber] = asked as SendValue;
+  const [, , type, wasTaken] = (completion?.value ?? []) as Partial<SendValue>;
+  return { actor, key: String(eventNumber), type, wasTaken };
+}
+
+function parseError({ completion }: HistoryOperation) {
+  const [name, text] = (completion?.error ?? []) as string[];
+  return { name, text };
 }
 
 interface Difference {
@@ -175,17 +221,15 @@ interface Difference {
  */
 function findFirstDifference(value: unknown, expected: unknown, part = ''): Difference | undefined {
   if (jsonKey(value) === jsonKey(expected)) return undefined;
-  const [actualObject, expectedObject] = [value, expected].map((side) =>
-    typeof side === 'object' && side !== null ? (side as Record<string, unknown>) : undefined,
-  );
-  for (const name in { ...actualObject, ...expectedObject }) {
-    if (!actualObject || !expectedObject) break;
-    const difference = findFirstDifference(
-      actualObject[name],
-      expectedObject[name],
-      part === '' ? name : `${part}.${name}`,
-    );
+  if (!isObject(value) || !isObject(expected)) return { part, value, expected };
+  for (const name in { ...value, ...expected }) {
+    const path = part === '' ? name : `${part}.${name}`;
+    const difference = findFirstDifference(value[name], expected[name], path);
     if (difference) return difference;
   }
   return { part, value, expected };
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null;
 }
