@@ -1,4 +1,5 @@
 import { appendFileSync, closeSync, openSync } from 'node:fs';
+import { TailBuffer } from '../../utils/tail-buffer.ts';
 
 /**
  * The log retains this many bytes from the start of stderr, and at least `TAIL_BYTES` from the end.
@@ -14,9 +15,7 @@ const TAIL_BYTES = 1024 * 1024;
 export class StderrLog {
   #file: number | undefined;
   #remainingHeadBytes = HEAD_BYTES;
-  #tail: Buffer[] = [];
-  #tailBytes = 0;
-  #omittedBytes = 0;
+  readonly #tail = new TailBuffer(TAIL_BYTES);
 
   constructor(path: string) {
     ignoreDiskError(() => (this.#file = openSync(path, 'a')));
@@ -26,20 +25,14 @@ export class StderrLog {
     if (this.#remainingHeadBytes > 0) this.#write(chunk.subarray(0, this.#remainingHeadBytes));
     const rest = chunk.subarray(this.#remainingHeadBytes);
     this.#remainingHeadBytes = Math.max(0, this.#remainingHeadBytes - chunk.length);
-    if (rest.length === 0) return;
-    this.#tail.push(rest);
-    this.#tailBytes += rest.length;
-    while (this.#tailBytes - (this.#tail[0] as Buffer).length >= TAIL_BYTES) {
-      const { length } = this.#tail.shift() as Buffer;
-      this.#tailBytes -= length;
-      this.#omittedBytes += length;
-    }
+    if (rest.length > 0) this.#tail.add(rest);
   }
 
   /** Writes the buffered tail of the output and closes the file. */
   close(): void {
-    if (this.#omittedBytes > 0) this.#write(`\n… ${this.#omittedBytes} bytes omitted …\n`);
-    for (const chunk of this.#tail) this.#write(chunk);
+    const { chunks, droppedBytes } = this.#tail;
+    if (droppedBytes > 0) this.#write(`\n… ${droppedBytes} bytes omitted …\n`);
+    for (const chunk of chunks) this.#write(chunk);
     ignoreDiskError(() => this.#file !== undefined && closeSync(this.#file));
     this.#file = undefined;
   }
