@@ -88,8 +88,11 @@ export class UniqueIdsChecker implements Checker {
 }
 
 /** Builds a timeline of the operations that returned the same ID. */
-function buildDuplicateTimeline(id: string, gifts: readonly IdOperation[]): TimelineDiagramData {
-  const operations = gifts.slice(0, MAX_DIAGRAM_OPERATIONS).map((operation): TimelineBar => ({
+function buildDuplicateTimeline(
+  id: string,
+  occurrences: readonly IdOperation[],
+): TimelineDiagramData {
+  const operations = occurrences.slice(0, MAX_DIAGRAM_OPERATIONS).map((operation): TimelineBar => ({
     ...operation,
     text: `generate → ${id}`,
     role: 'misfit',

@@ -72,7 +72,7 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /**
-   * Adds `faultDelaySchema` to the duration of subsequent syncs. Pass a negative value to undo the change.
+   * Adds `delayMs` to the duration of subsequent syncs. Pass a negative value to undo the change.
    */
   slowDown(delayMs: number): void {
     this.#delayMs += delayMs;

@@ -7,7 +7,6 @@ import {
   NANOSECONDS_PER_SECOND,
 } from '../../cluster/time/clock.ts';
 import type { Fault } from '../../faults/fault.ts';
-import { REPLY_TIMEOUT_MS } from '../../cluster/network/test-client.ts';
 import {
   type Journal,
   type Network,
@@ -29,6 +28,7 @@ import {
   type TestOptions,
   resolveTestWorkload,
 } from '../test-options.ts';
+import { getReplyTimeoutMs } from '../worker.ts';
 import { UnresponsiveNodeDetector } from './unresponsive-node-detector.ts';
 import { LoopGuard } from './loop-guard.ts';
 import { MessageGrowthDetector } from './message-growth-detector.ts';
@@ -71,8 +71,7 @@ export class RunMonitor {
     const { clock, options, getCpuTimeMs } = context;
     this.#context = context;
     const getNode = (process: number) => getNodeForProcess(process, options);
-    const replyTimeoutMs =
-      resolveTestWorkload(options).patienceMs?.(options.latency) ?? REPLY_TIMEOUT_MS;
+    const replyTimeoutMs = getReplyTimeoutMs(resolveTestWorkload(options), options.latency);
     this.#loops = new LoopGuard(clock, (process) => {
       const requestedAt = clock.now() - replyTimeoutMs * NANOSECONDS_PER_MS;
       return this.#getFaultImpact(getNode(process), requestedAt) === 'own';
@@ -208,6 +207,7 @@ export class RunMonitor {
     const isStopped = activeFaults.some(
       (fault) => (fault.kind === 'pause' || fault.kind === 'kill') && fault.nodes.includes(node),
     );
-    return isStopped ? 'own' : activeFaults.length > 0 ? 'others' : undefined;
+    if (isStopped) return 'own';
+    return activeFaults.length > 0 ? 'others' : undefined;
   };
 }
