@@ -22,7 +22,7 @@
 // - A computed path for `import()`, `require`, or `loadEnvFile`, or a renamed `createRequire` result.
 // - Inside a function, `realpathSync`, `loadEnvFile`, or a file path for `require` or `require.resolve`.
 //
-// So does a node that 51308ffe or an earlier version built, or whose code is too deeply nested to
+// So does an older bundle without `FS_ONLY_MARKER`, or one whose code is too deeply nested to
 // search. The search can miss a renamed function, and can match a comment or an unrelated name.
 // A twin that first fails after the trials causes a warning, and the verdict can then be wrong.
 import { inspect } from 'node:util';
