@@ -3,7 +3,6 @@ import { RpcError } from '../../node/api/rpc-error.ts';
 import { createBodyValidator } from '../../node/api/shape.ts';
 import { Json } from '../../node/wire/json-value.ts';
 import type { Body } from '../../node/wire/message.ts';
-import { checkPackedValues } from '../actors/errors.ts';
 import { LONG_POLL_MS } from '../actors/queries/follow-actor.ts';
 import { createReplyAddress } from '../actors/reply-address.ts';
 import {
@@ -13,6 +12,7 @@ import {
   removeUndeclaredFields,
 } from '../actors/request-audiences.ts';
 import { decodePayload, type PayloadFields } from '../actors/serialization.ts';
+import { checkPackedValues } from '../actors/validate-request.ts';
 import type { ClientRequestId, LocalRequests } from '../local-requests.ts';
 import type { AccessCheck, AuthorizeRequest } from './authorize.ts';
 

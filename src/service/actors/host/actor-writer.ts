@@ -1,7 +1,7 @@
 import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
+import { getErrorMessage } from '../history/masking/describe-error.ts';
 import type { DeliveryUpdates, PersistedChange } from '../stored-state.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
-import { getErrorMessage } from '../system/side-effects.ts';
 import type { IdempotencyRecord } from './commands/idempotency.ts';
 
 /** The database rejected the rows of a write, for example because of a constraint. A retry would fail too. */

@@ -1,7 +1,7 @@
 import type { AnyStateMachine } from 'xstate';
 import type { Json } from '../../../node/wire/json-value.ts';
+import { getErrorMessage } from '../history/masking/describe-error.ts';
 import { deserializeActorState, type PersistedActor } from '../system/persisted-actor.ts';
-import { getErrorMessage } from '../system/side-effects.ts';
 import { getActorStatus, getStateTags } from '../system/states.ts';
 import { toDisplayJson, withDisplayLimit } from '../values/display.ts';
 import type { ActorDetails, ActorView } from './follow-actor.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import type { RpcError } from '../../../../src/node/api/rpc-error.ts';
-import { checkPackedValues } from '../../../../src/service/actors/errors.ts';
 import { maskRecordedErrors } from '../../../../src/service/actors/history/masking/mask-errors.ts';
 import { maskText } from '../../../../src/service/actors/history/masking/mask-text.ts';
 import { pack, unpack } from '../../../../src/service/actors/serialization.ts';
+import { checkPackedValues } from '../../../../src/service/actors/validate-request.ts';
 import {
   largestGroups,
   payloadGroups,

@@ -1,8 +1,8 @@
 import { runWithErrorBoundary } from '../../../../node/runtime/error-boundary.ts';
 import { createLog } from '../../../../node/runtime/log.ts';
+import { getErrorMessage } from '../../history/masking/describe-error.ts';
 import { maskText } from '../../history/masking/mask-text.ts';
 import { getRedactedNames } from '../../machine-module.ts';
-import { getErrorMessage } from '../../system/side-effects.ts';
 import type { HostEnvironment } from '../host-environment.ts';
 import { logRateLimited } from '../rate-limited-log.ts';
 
