@@ -5,12 +5,23 @@ import { quote } from '../../../node/wire/quote.ts';
 import { getCurrentSnapshot } from '../../../node/xstate/actor-internals.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 import { parseActorReference, type Reference } from '../messaging/reference.ts';
+import type { SentEvent } from '../store/deliveries.ts';
 import { isActor } from './persisted-actor.ts';
 import { stringifyStateValue } from './states.ts';
 import type { SystemActor } from './system-actor.ts';
 
 /** Traffic counters keep machine names and event types forever, and a user can supply both. */
 const MAX_COUNTED_NAME_LENGTH = 1000;
+
+/** The durable actor that receives an event, and the `sessionId` of the sender. */
+export type DurableRoute = Pick<SentEvent, 'to' | 'from'>;
+
+/** Returns the stored `target` of a timer that sends its event to a durable actor. */
+export const encodeDurableTarget = (route: DurableRoute): string => JSON.stringify(route);
+
+/** Parses the `target` of a timer. Returns `undefined` if it is a `sessionId` in the timer's own system. */
+export const parseDurableTarget = (target: string): DurableRoute | undefined =>
+  target.startsWith('{') ? JSON.parse(target) : undefined;
 
 /**
  * Returns the reference to the durable actor that a `sendTo` targets, or `undefined` if the target

@@ -2,6 +2,7 @@ import type { AnyStateMachine } from 'xstate';
 import { isWildcard, isXStateEvent } from '../../../../node/statechart/events.ts';
 import type { Renamed } from '../../machine-module.ts';
 import { type Reference, getRootActorSessionId } from '../../messaging/reference.ts';
+import { parseDurableTarget } from '../../system/durable-target.ts';
 import type { Timer } from '../../system/persisted-actor.ts';
 import {
   createIdentityChange,
@@ -105,11 +106,11 @@ export function migrateDelayedEvents(
   { root, machineName, changes }: DelayedEventReceivers,
 ): { timers: Timer[]; unhandled: MigrationMismatchError | undefined } {
   const getNewType = (type: string, target: string) => {
-    const isDurableActor = target.startsWith('{');
-    const change = changes.get(isDurableActor ? root : target);
+    const durableRoute = parseDurableTarget(target);
+    const change = changes.get(durableRoute ? root : target);
     if (!change || isXStateEvent(type)) return type;
-    if (!isDurableActor) return migrateEventType(type, change);
-    const { to } = JSON.parse(target) as { to: Reference };
+    if (!durableRoute) return migrateEventType(type, change);
+    const { to } = durableRoute;
     return to.machine === machineName ? migrateSentEventType(type, to, change) : type;
   };
   let unhandled: MigrationMismatchError | undefined;
