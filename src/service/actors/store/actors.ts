@@ -12,19 +12,14 @@ import {
 } from './deliveries.ts';
 import { applyErasure, type Erasure, noErasure, scheduleErasure } from './erasure.ts';
 import { isDiffApplicable, TextChanges, applyTextDiff } from './apply-text-diff.ts';
+import {
+  encodeAppliedDigest,
+  getKeyActorId,
+  type KeyDigest,
+  KEYS_PER_GENERATION,
+} from './idempotency-keys.ts';
 
-/**
- * Number of idempotency keys per generation. Two generations are retained, so the store remembers
- * the last 50,000 to 100,000 keys. That is sized to outlast client retries.
- */
-const MAX_KEYS = 50_000;
-
-/**
- * An empty map from idempotency key to request digest. Store version 1 recorded `true` instead of a
- * digest. Since version 4, the digest is followed by a space and the actor's creation time, because
- * actor IDs can be reused.
- */
-const noKeys = VersionedMap.of<string, string | true>();
+const noKeys = VersionedMap.of<string, KeyDigest>();
 
 /** A write to one actor: its new state, or its deletion if `actor` is absent. */
 const Change = Type.Object({
@@ -113,8 +108,8 @@ export default defineService({
         // Actors may have been deleted before version 3 added erasure.
         erasure = actors.size > 0 ? scheduleErasure(undefined, now) : noErasure;
       }
-      const remember = (key: string, asked: string | true) => {
-        if (keys.size >= MAX_KEYS) [keys, earlierKeys] = [noKeys, keys];
+      const remember = (key: string, asked: KeyDigest) => {
+        if (keys.size >= KEYS_PER_GENERATION) [keys, earlierKeys] = [noKeys, keys];
         keys = keys.set(key, asked);
       };
       for (const { id, actor: actorFields, text, key, asked = true } of changes) {
@@ -127,15 +122,13 @@ export default defineService({
         if (!actor) lastGone = Math.max(lastGone, before?.version ?? 0);
         actors = actor ? actors.set(id, actor) : actors.delete(id);
         if (!actor && version >= 3) erasure = scheduleErasure(erasure, now);
-        const includesCreationTime = version >= 4 && asked !== true && beganAt !== undefined;
-        const digest = includesCreationTime ? `${asked} ${beganAt}` : asked;
+        const digest = version >= 4 && asked !== true ? encodeAppliedDigest(asked, beganAt) : asked;
         if (key !== undefined) remember(key, version < 2 ? true : digest);
       }
       for (const { key, asked } of version < 3 ? [] : untaken) {
         remember(key, asked);
-        const [id] = JSON.parse(key) as [string];
         // The key contains the actor ID, so it must be erased too.
-        if (!actors.has(id)) erasure = scheduleErasure(erasure, now);
+        if (!actors.has(getKeyActorId(key))) erasure = scheduleErasure(erasure, now);
       }
       let next = { ...state, actors, keys, earlierKeys, ...(erasure && { erasure }) };
       if (version < 4) return { state: next, reply: {} };
@@ -172,8 +165,8 @@ export interface ActorsState<Actor extends object = object> extends DeliveriesSt
   node: string;
   token: number;
   actors: VersionedMap<string, Actor>;
-  keys: VersionedMap<string, string | true>;
-  earlierKeys: VersionedMap<string, string | true>;
+  keys: VersionedMap<string, KeyDigest>;
+  earlierKeys: VersionedMap<string, KeyDigest>;
   /** Since version 3. */
   erasure?: Erasure;
   /** Since version 4. */

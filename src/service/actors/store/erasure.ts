@@ -1,4 +1,5 @@
 import type { VersionedMap } from '../../../replication/collections/versioned-map.ts';
+import { getKeyActorId, type KeyDigest } from './idempotency-keys.ts';
 
 /*
  * A deleted actor's data remains in the Raft logs and in idempotency keys. Two erasure passes
@@ -23,15 +24,15 @@ export interface Erasure {
   /** Number of passes that remain. */
   left: number;
   /** Idempotency keys of deleted actors, retained until the next erasure, with the digests of their requests. */
-  keys: Record<string, string | true>;
+  keys: Record<string, KeyDigest>;
 }
 
 export const noErasure: Erasure = { doneAt: 0, left: 0, keys: {} };
 
 interface Erasable {
   actors: VersionedMap<string, object>;
-  keys: VersionedMap<string, string | true>;
-  earlierKeys: VersionedMap<string, string | true>;
+  keys: VersionedMap<string, KeyDigest>;
+  earlierKeys: VersionedMap<string, KeyDigest>;
   erasure?: Erasure;
 }
 
@@ -54,12 +55,12 @@ export function scheduleErasure(before = noErasure, now: number): Erasure {
 export function applyErasure<S extends Erasable>(state: S, now: number, isFinal = false): S {
   const { actors, erasure } = state;
   let { keys, earlierKeys } = state;
-  const isActorDeleted = (key: string) => !actors.has((JSON.parse(key) as [id: string])[0]);
+  const isActorDeleted = (key: string) => !actors.has(getKeyActorId(key));
   const before = erasure?.keys ?? {};
   for (const [key, digest] of Object.entries(before)) {
     if (!isActorDeleted(key)) earlierKeys = earlierKeys.set(key, digest); // The actor ID was reused.
   }
-  const deletedKeys: [string, string | true][] = [];
+  const deletedKeys: [string, KeyDigest][] = [];
   for (const [key, digest] of keys.entries()) {
     if (!isActorDeleted(key)) continue;
     keys = keys.delete(key);

@@ -1,7 +1,8 @@
+import { KEYS_PER_GENERATION } from '../../actors/store/idempotency-keys.ts';
 import type { BackupPage } from '../../backup/backup-pages.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
-import { getDataPrefix, getKeyGenerations, KEY_MAPS, KEYS_PER_GENERATION } from '../tables/rows.ts';
+import { getDataPrefix, getKeyGenerations, KEY_MAPS } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
 
 /** A page ends after this many rows or bytes. */

@@ -4,15 +4,14 @@ import { recordOrWarn } from '../../actors/history/history-entry.ts';
 import type { IdempotencyRecord } from '../../actors/host/commands/idempotency.ts';
 import { toRowKey } from '../../actors/row-key.ts';
 import type { Charts } from '../../actors/store/charts.ts';
+import { getKeyActorId, KEYS_PER_GENERATION } from '../../actors/store/idempotency-keys.ts';
 import type { DeliveryUpdates, PersistedChange } from '../../actors/stored-state.ts';
 import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../actors/system/persisted-actor.ts';
 import { encodeHeader, getHeaderMembers, type HeaderNotes } from '../tables/header.ts';
 import {
   ERASED_KEYS,
   getDataPrefix,
-  getKeyActorId,
   getKeyGenerations,
-  KEYS_PER_GENERATION,
   RESIDENT_MAPS,
   type RowChanges,
   type StoreState,

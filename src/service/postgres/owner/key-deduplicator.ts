@@ -1,6 +1,6 @@
 import { isRpcError } from '../../../node/api/rpc-error.ts';
-import type { KeyDigest } from '../tables/key-table.ts';
 import { toRowKey } from '../../actors/row-key.ts';
+import type { KeyDigest } from '../../actors/store/idempotency-keys.ts';
 import { createBatchReader } from './batch-reader.ts';
 import type { Write } from './apply-writes.ts';
 

@@ -1,10 +1,11 @@
 import { getSlot, SLOT_COUNT } from '../../actors/messaging/slot.ts';
+import { getActorKeyPrefix, getKeyActorId } from '../../actors/store/idempotency-keys.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import { getShardPosition, selectShards } from '../shards/layout.ts';
 import { getEntryKeys } from './key-table.ts';
 import { toRowKey } from '../../actors/row-key.ts';
-import { getKeyActorId, parseData, toJsonb } from './rows.ts';
+import { parseData, toJsonb } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';
 
 /*
@@ -169,7 +170,7 @@ async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly 
          ORDER BY key OFFSET 0
        ) AS digests WHERE id IN (SELECT id FROM missing)
        LIMIT ${PAGE_SIZE}`,
-      [machine, ids.map(toRowKey), ids.map((id) => `[${JSON.stringify(id)}`)],
+      [machine, ids.map(toRowKey), ids.map(getActorKeyPrefix)],
       BULK_TIMEOUT_MS,
     );
     const keys = rows.map(parseData).map(([, key]) => key);

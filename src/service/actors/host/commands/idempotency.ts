@@ -4,22 +4,22 @@ import { toCanonicalJson } from '../../../../node/wire/canonical-json.ts';
 import type { ActorCommand } from '../../actor-requests.ts';
 import type { PayloadFields } from '../../serialization.ts';
 import type { ActorsState } from '../../store/actors.ts';
+import {
+  encodeStoredKey,
+  encodeUnhandledDigest,
+  parseKeyDigest,
+  parseStoredKey,
+} from '../../store/idempotency-keys.ts';
 
 /** How long an earlier attempt of a request is assumed to remain in flight. */
 const MAX_IN_FLIGHT_MS = 60_000;
-
-/**
- * Prefix of the stored digest for an event that no transition handled. The full format is
- * `!EXPIRY_TIME DIGEST`.
- */
-const UNHANDLED_PREFIX = '!';
 
 /**
  * Records a request that has an idempotency key. It is committed atomically with the request's
  * effect, or alone if no transition handled a retried event.
  */
 export interface IdempotencyRecord {
-  /** The actor ID and the client's idempotency key, as a JSON array. */
+  /** The actor ID and the client's idempotency key. See `encodeStoredKey`. */
   key: string;
   /** A digest of the request, used to detect reuse of the key for a different request. */
   asked: string;
@@ -34,8 +34,7 @@ export function createIdempotencyRecord(command: ActorCommand): IdempotencyRecor
   const { event, input, packed } = command as PayloadFields;
   const text = toCanonicalJson([type, event, input, packed]);
   const asked = hash('sha256', text, 'base64url').slice(0, 12);
-  // JSON is unambiguous even though both strings can contain any character.
-  return { key: JSON.stringify([id, key]), asked };
+  return { key: encodeStoredKey(id, key), asked };
 }
 
 /**
@@ -49,7 +48,7 @@ export const markAsUnhandled = (
   now: number,
 ): IdempotencyRecord => ({
   key,
-  asked: `${UNHANDLED_PREFIX}${now + MAX_IN_FLIGHT_MS} ${asked}`,
+  asked: encodeUnhandledDigest(asked, now + MAX_IN_FLIGHT_MS),
 });
 
 const keyCounts = new WeakMap<object, number>();
@@ -77,23 +76,20 @@ export function findPreviousResult(
   now: () => number,
 ): { taken: boolean; beganAt?: number } | undefined {
   if (!record) return undefined;
-  const { key: storageKey } = record;
+  const { key: storedKey } = record;
   const deletedActorDigest =
-    erasure && hasKeys(erasure.keys) && Object.hasOwn(erasure.keys, storageKey)
-      ? erasure.keys[storageKey]
+    erasure && hasKeys(erasure.keys) && Object.hasOwn(erasure.keys, storedKey)
+      ? erasure.keys[storedKey]
       : undefined;
-  const storedDigest = keys.get(storageKey) ?? earlierKeys.get(storageKey) ?? deletedActorDigest;
+  const storedDigest = keys.get(storedKey) ?? earlierKeys.get(storedKey) ?? deletedActorDigest;
   if (storedDigest === undefined) return undefined;
   if (storedDigest === true) return { taken: true };
-  if (storedDigest.startsWith(UNHANDLED_PREFIX)) {
-    const [expiresAt, digest] = storedDigest.slice(UNHANDLED_PREFIX.length).split(' ');
-    return digest === record.asked && now() < Number(expiresAt) ? { taken: false } : undefined;
-  }
-  const [digest, beganAt] = storedDigest.split(' ');
-  if (digest === record.asked) {
-    return { taken: true, ...(beganAt !== undefined && { beganAt: Number(beganAt) }) };
-  }
-  const [id, key] = JSON.parse(record.key) as [string, string];
+  const { digest, expiresAt, beganAt } = parseKeyDigest(storedDigest);
+  const isSameRequest = digest === record.asked;
+  if (expiresAt !== undefined)
+    return isSameRequest && now() < expiresAt ? { taken: false } : undefined;
+  if (isSameRequest) return { taken: true, ...(beganAt !== undefined && { beganAt }) };
+  const [id, key] = parseStoredKey(storedKey);
   const text = `Idempotency key "${key}" was already used for a different request to actor "${id}". Use a unique key for each request.`;
   throw new RpcError('key-already-exists', text);
 }

@@ -1,0 +1,61 @@
+/*
+ * The stored form of an idempotency record. Its key is `[actorId, clientKey]` as JSON, which is
+ * unambiguous even though both strings can contain any character. Its value has one of four forms:
+ *
+ * | Value                | Since store version | Meaning                                       |
+ * | -------------------- | ------------------- | --------------------------------------------- |
+ * | `true`               | 1                   | A request took effect                         |
+ * | `DIGEST`             | 2                   | The request with this digest took effect      |
+ * | `!EXPIRES_AT DIGEST` | 3                   | No transition handled this retried event      |
+ * | `DIGEST BEGAN_AT`    | 4                   | Like `DIGEST`, plus the actor's creation time |
+ *
+ * Times are in milliseconds since the Unix epoch. The SQL in `postgres/tables/key-table.ts` also
+ * recognizes the form of an unhandled event.
+ */
+
+/** The value of an idempotency record, in any of its forms. */
+export type KeyDigest = string | true;
+
+/** The parts of a `KeyDigest` other than `true`. */
+export interface ParsedDigest {
+  digest: string;
+  /** Set only if no transition handled the event. */
+  expiresAt?: number;
+  beganAt?: number;
+}
+
+/**
+ * Number of idempotency keys per generation. Two generations are retained, so the store remembers
+ * the last 50,000 to 100,000 keys. That is sized to outlast client retries.
+ */
+export const KEYS_PER_GENERATION = 50_000;
+
+const UNHANDLED_PREFIX = '!';
+
+export const encodeStoredKey = (actorId: string, clientKey: string): string =>
+  JSON.stringify([actorId, clientKey]);
+
+export const parseStoredKey = (key: string): [actorId: string, clientKey: string] =>
+  JSON.parse(key);
+
+export const getKeyActorId = (key: string): string => parseStoredKey(key)[0];
+
+/** Returns how all stored keys of an actor begin. A comma follows. */
+export const getActorKeyPrefix = (actorId: string): string => `[${JSON.stringify(actorId)}`;
+
+/** @param beganAt the actor's creation time, which distinguishes actors that have had the same ID */
+export const encodeAppliedDigest = (digest: string, beganAt: number | undefined): string =>
+  beganAt === undefined ? digest : `${digest} ${beganAt}`;
+
+export const encodeUnhandledDigest = (digest: string, expiresAt: number): string =>
+  `${UNHANDLED_PREFIX}${expiresAt} ${digest}`;
+
+/** Reverses `encodeAppliedDigest` and `encodeUnhandledDigest`. */
+export function parseKeyDigest(stored: string): ParsedDigest {
+  if (stored.startsWith(UNHANDLED_PREFIX)) {
+    const [expiresAt, digest = ''] = stored.slice(UNHANDLED_PREFIX.length).split(' ');
+    return { digest, expiresAt: Number(expiresAt) };
+  }
+  const [digest = '', beganAt] = stored.split(' ');
+  return beganAt === undefined ? { digest } : { digest, beganAt: Number(beganAt) };
+}
