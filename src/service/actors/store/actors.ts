@@ -1,4 +1,4 @@
-import { defineService, request, RpcError, Type, VersionedMap } from 'maelstate/raft';
+import { defineService, type Moment, request, RpcError, Type, VersionedMap } from 'maelstate/raft';
 import { type Charts, registerChartVersion } from './charts.ts';
 import {
   type Arrival,
@@ -19,6 +19,19 @@ import {
   KEYS_PER_GENERATION,
 } from './idempotency-keys.ts';
 
+/**
+ * The store version that introduced each behavior. A command must have the same effect on every
+ * node and in every replay, so it uses only the behaviors of the version in its `Moment`.
+ */
+const SINCE_VERSION = {
+  digests: 2,
+  erasure: 3,
+  unhandledKeys: 3,
+  creationTimes: 4,
+  lastGone: 4,
+  deliveries: 4,
+};
+
 const noKeys = VersionedMap.of<string, KeyDigest>();
 
 /** A write to one actor: its new state, or its deletion if `actor` is absent. */
@@ -38,6 +51,7 @@ const Change = Type.Object({
   sent: Type.Optional(Type.Array(Type.Unsafe<Delivery>(Type.Object({})))),
   arrival: Type.Optional(Type.Unsafe<Arrival>(Type.Object({}))),
 });
+type Change = Type.Static<typeof Change>;
 
 /**
  * The actor store: a replicated service that persists the actors of any machine. The node that sent
@@ -49,7 +63,9 @@ export default defineService({
   description: 'Stores the actors of an XState machine.',
   version: 4,
   requests: {
+    /** Makes a node the owner, and returns its fencing token. */
     claim: request({ node: Type.String() }, { token: Type.Integer() }),
+    /** Commits a batch of the owner's writes atomically. */
     keep: request({
       token: Type.Integer(),
       changes: Type.Array(Change),
@@ -95,59 +111,20 @@ export default defineService({
       const { now, version } = moment;
       if (token !== state.token) return { state, reply: createStaleTokenError(state) };
       if (changes.some(({ id, text }) => text && !isDiffApplicable(text, state.actors.get(id)))) {
-        return {
-          state,
-          reply: new RpcError(
-            'abort',
-            'The actor was modified concurrently, so the update was not applied',
-          ),
-        };
+        const reason = 'The actor was modified concurrently, so the update was not applied';
+        return { state, reply: new RpcError('abort', reason) };
       }
-      let { actors, keys, earlierKeys, erasure, lastGone = 0 } = state;
-      if (version >= 3 && !erasure) {
-        // Actors may have been deleted before version 3 added erasure.
-        erasure = actors.size > 0 ? scheduleErasure(undefined, now) : noErasure;
+      const draft = createDraft(state, moment);
+      for (const change of changes) applyChange(draft, change, moment);
+      if (version >= SINCE_VERSION.unhandledKeys) {
+        for (const { key, asked } of untaken) rememberUnhandledKey(draft, key, asked, now);
       }
-      const remember = (key: string, asked: KeyDigest) => {
-        if (keys.size >= KEYS_PER_GENERATION) [keys, earlierKeys] = [noKeys, keys];
-        keys = keys.set(key, asked);
-      };
-      for (const { id, actor: actorFields, text, key, asked = true } of changes) {
-        const before: StoredActorFields | undefined = actors.get(id);
-        const actor =
-          actorFields && text
-            ? { ...actorFields, text: applyTextDiff(before ?? {}, text) }
-            : actorFields;
-        const { beganAt } = (actor ?? before ?? {}) as StoredActorFields;
-        if (!actor) lastGone = Math.max(lastGone, before?.version ?? 0);
-        actors = actor ? actors.set(id, actor) : actors.delete(id);
-        if (!actor && version >= 3) erasure = scheduleErasure(erasure, now);
-        const digest = version >= 4 && asked !== true ? encodeAppliedDigest(asked, beganAt) : asked;
-        if (key !== undefined) remember(key, version < 2 ? true : digest);
-      }
-      for (const { key, asked } of version < 3 ? [] : untaken) {
-        remember(key, asked);
-        // The key contains the actor ID, so it must be erased too.
-        if (!actors.has(getKeyActorId(key))) erasure = scheduleErasure(erasure, now);
-      }
-      let next = { ...state, actors, keys, earlierKeys, ...(erasure && { erasure }) };
-      if (version < 4) return { state: next, reply: {} };
-      next.lastGone = lastGone;
-      for (const { id, sent, arrival } of changes) {
-        if (sent) next = addToOutbox(next, id, sent);
-        if (arrival) next = recordArrival(next, arrival);
-      }
-      for (const arrival of arrivals) next = recordArrival(next, arrival);
-      if (settled.length > 0) next = applyOutboxUpdates(next, settled);
-      for (const settlement of settled) {
-        // The deleted sender's events are still in the Raft log.
-        if (!actors.has(settlement.id)) next.erasure = scheduleErasure(next.erasure, now);
-      }
-      return { state: next, reply: {} };
+      if (version < SINCE_VERSION.deliveries) return { state: draft, reply: {} };
+      return { state: applyDeliveries(draft, changes, arrivals, settled, now), reply: {} };
     },
-    run: (state, { token, ...version }) => {
+    run: (state, { token, ...chartVersion }) => {
       if (token !== state.token) return { state, reply: createStaleTokenError(state) };
-      const charts = registerChartVersion(state.charts, version, state.actors);
+      const charts = registerChartVersion(state.charts, chartVersion, state.actors);
       return { state: { ...state, charts }, reply: {} };
     },
     forget: (state, _, { now }) => ({ state: applyErasure(state, now, true), reply: {} }),
@@ -183,6 +160,80 @@ interface StoredActorFields {
   version?: number;
   beganAt?: number;
   text?: string;
+}
+
+/** Returns a shallow copy of the state for `keep` to modify, with the members that its version adds. */
+function createDraft(state: ActorsState, { now, version }: Moment): ActorsState {
+  const draft = { ...state };
+  if (version >= SINCE_VERSION.erasure) {
+    // Actors may have been deleted before the store had erasure.
+    draft.erasure ??= state.actors.size > 0 ? scheduleErasure(undefined, now) : noErasure;
+  }
+  if (version >= SINCE_VERSION.lastGone) draft.lastGone ??= 0;
+  return draft;
+}
+
+/** Writes or deletes one actor, and records the idempotency key of the request. */
+function applyChange(draft: ActorsState, change: Change, { now, version }: Moment): void {
+  const { id, actor, text: diff, key, asked } = change;
+  const before: StoredActorFields = draft.actors.get(id) ?? {};
+  if (actor) {
+    const after = diff ? { ...actor, text: applyTextDiff(before, diff) } : actor;
+    draft.actors = draft.actors.set(id, after);
+  } else {
+    draft.actors = draft.actors.delete(id);
+    if (version >= SINCE_VERSION.erasure) draft.erasure = scheduleErasure(draft.erasure, now);
+    if (version >= SINCE_VERSION.lastGone)
+      draft.lastGone = Math.max(draft.lastGone ?? 0, before.version ?? 0);
+  }
+  if (key !== undefined) rememberKey(draft, key, toKeyDigest(asked, actor ?? before, version));
+}
+
+/** Returns what a store version records for a request that took effect on `actor`. */
+function toKeyDigest(
+  digest: string | undefined,
+  actor: StoredActorFields,
+  version: number,
+): KeyDigest {
+  if (digest === undefined || version < SINCE_VERSION.digests) return true;
+  if (version < SINCE_VERSION.creationTimes) return digest;
+  return encodeAppliedDigest(digest, actor.beganAt);
+}
+
+function rememberKey(draft: ActorsState, key: string, digest: KeyDigest): void {
+  if (draft.keys.size >= KEYS_PER_GENERATION) {
+    draft.earlierKeys = draft.keys;
+    draft.keys = noKeys;
+  }
+  draft.keys = draft.keys.set(key, digest);
+}
+
+function rememberUnhandledKey(draft: ActorsState, key: string, digest: string, now: number): void {
+  rememberKey(draft, key, digest);
+  // The key contains the actor's ID, so it must be erased if the actor doesn't exist.
+  if (!draft.actors.has(getKeyActorId(key))) draft.erasure = scheduleErasure(draft.erasure, now);
+}
+
+/** Returns the draft with its outbox and its records of incoming deliveries updated. */
+function applyDeliveries(
+  draft: ActorsState,
+  changes: readonly Change[],
+  arrivals: readonly Arrival[],
+  settled: readonly OutboxUpdate[],
+  now: number,
+): ActorsState {
+  let next = draft;
+  for (const { id, sent, arrival } of changes) {
+    if (sent) next = addToOutbox(next, id, sent);
+    if (arrival) next = recordArrival(next, arrival);
+  }
+  for (const arrival of arrivals) next = recordArrival(next, arrival);
+  if (settled.length > 0) next = applyOutboxUpdates(next, settled);
+  for (const { id } of settled) {
+    // The deleted sender's events are still in the Raft log.
+    if (!next.actors.has(id)) next.erasure = scheduleErasure(next.erasure, now);
+  }
+  return next;
 }
 
 const createStaleTokenError = ({ node }: ActorsState) =>
