@@ -1,6 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import { RpcError } from 'maelstate';
-import { OutboxDispatcher } from '../../../../src/service/actors/messaging/outbox-dispatcher.ts';
+import {
+  getNextDelay,
+  OutboxDispatcher,
+} from '../../../../src/service/actors/messaging/outbox-dispatcher.ts';
 import type { Delivery } from '../../../../src/service/actors/store/deliveries.ts';
 
 test('queued events are delivered in order after the commit of an acknowledgment fails', async () => {
@@ -83,3 +86,16 @@ test('accepted events are acknowledged while a later event waits', async () => {
     jest.useRealTimers();
   }
 });
+
+test.each([
+  [50, 50, 100],
+  [3200, 6350, 5000],
+  [5000, 50_000, 5000],
+  [5000, 80_000, 8000],
+  [60_000, 3_600_000, 60_000],
+])(
+  'after a delay of %d ms and a total wait of %d ms, a delivery waits %d ms',
+  (delayMs, waitedMs, next) => {
+    expect(getNextDelay(delayMs, waitedMs)).toBe(next);
+  },
+);
