@@ -22,6 +22,7 @@ export function checkPackedValues({
 }: {
   type: string;
   packed?: unknown;
+  /** The packed state in which a new actor starts. */
   at?: unknown;
 }): void {
   if (packed === undefined && at === undefined) return;
@@ -33,17 +34,19 @@ export function checkPackedValues({
       checkPackedRequest(text);
       unpack(text); // Only the decoder can tell whether the value is well formed.
     } catch (error) {
-      const reason =
-        error instanceof RangeError
-          ? 'it is too large or too deeply nested'
-          : clip(getErrorMessage(error));
-      const problem =
-        error instanceof ValueError
-          ? `${name}${error.shortPath} exceeds a limit: ${error.message}.`
-          : `Invalid packed ${name}: ${reason}. Send the ${name} as JSON, or use maelstate/client.`;
-      throw new RpcError('malformed-request', problem);
+      throw new RpcError('malformed-request', describePackedError(name, error));
     }
   }
+}
+
+function describePackedError(name: string, error: unknown): string {
+  if (error instanceof ValueError)
+    return `${name}${error.shortPath} exceeds a limit: ${error.message}.`;
+  const reason =
+    error instanceof RangeError
+      ? 'it is too large or too deeply nested'
+      : clip(getErrorMessage(error));
+  return `Invalid packed ${name}: ${reason}. Send the ${name} as JSON, or use maelstate/client.`;
 }
 
 /** Limits the types that a wildcard matches, because interpreters cache transitions by event type. */
@@ -58,32 +61,41 @@ export function validateActorRequest(
 ): void {
   checkPackedValues(body);
   const { machine = name, type } = body;
-  const events = listDescriptors(definition);
-  const getEventTypes = () => events.filter((descriptor) => !isInternalEvent(descriptor));
-  let problem: string | undefined;
   if (machine !== name) {
-    problem = `This service runs machine "${name}", not "${machine}". Check the service URL and the machine name.`;
-  } else if (type === 'send') {
-    const { type: event } = (decodePayload(body) ?? {}) as { type?: unknown };
-    // By default, any descriptor that ends in `*` admits every type, whether or not it matches.
-    const admitsEveryType =
-      !hasStrictErrors(module) &&
-      events.some((descriptor) => descriptor.endsWith('*') && !isXStateEvent(descriptor));
-    if (typeof event !== 'string') {
-      const [example = 'add'] = getEventTypes();
-      problem = `The request has no event. Send a JSON body such as ${JSON.stringify({ type: example })}.`;
-    } else if (event.length > MAX_EVENT_TYPE_LENGTH && !events.includes(event)) {
-      problem = `The event type "${clip(event)}" is longer than ${MAX_EVENT_TYPE_LENGTH} characters. Put data in other properties of the event.`;
-    } else if (
-      !(admitsEveryType || matchesAnyDescriptor(getEventTypes(), event)) ||
-      isReservedEventType(definition, event)
-    ) {
-      const hint =
-        getEventTypes().length > 0
-          ? `Valid types: ${getEventTypes().join(', ')}.`
-          : 'The machine accepts no events.';
-      problem = `Unknown event type "${event}" for machine "${name}". ${hint}`;
-    }
+    const text = `This service runs machine "${name}", not "${machine}". Check the service URL and the machine name.`;
+    throw new RpcError('malformed-request', text);
   }
+  if (type !== 'send') return;
+  const event = (decodePayload(body) ?? {}) as { type?: unknown };
+  const problem = findEventTypeProblem(name, definition, event.type, module);
   if (problem !== undefined) throw new RpcError('malformed-request', problem);
+}
+
+/** Returns why a request can't send this type of event to the machine, or `undefined` if it can. */
+function findEventTypeProblem(
+  name: string,
+  definition: AnyStateMachine,
+  type: unknown,
+  module: MachineModule | undefined,
+): string | undefined {
+  const descriptors = listDescriptors(definition);
+  const listValidTypes = () => descriptors.filter((descriptor) => !isInternalEvent(descriptor));
+  if (typeof type !== 'string') {
+    const [example = 'add'] = listValidTypes();
+    return `The request has no event. Send a JSON body such as ${JSON.stringify({ type: example })}.`;
+  }
+  if (type.length > MAX_EVENT_TYPE_LENGTH && !descriptors.includes(type))
+    return `The event type "${clip(type)}" is longer than ${MAX_EVENT_TYPE_LENGTH} characters. Put data in other properties of the event.`;
+  // By default, any descriptor that ends in `*` admits every type, whether or not it matches.
+  const admitsEveryType =
+    !hasStrictErrors(module) &&
+    descriptors.some((descriptor) => descriptor.endsWith('*') && !isXStateEvent(descriptor));
+  const isAdmitted = admitsEveryType || matchesAnyDescriptor(listValidTypes(), type);
+  if (isAdmitted && !isReservedEventType(definition, type)) return undefined;
+  const validTypes = listValidTypes();
+  const hint =
+    validTypes.length > 0
+      ? `Valid types: ${validTypes.join(', ')}.`
+      : 'The machine accepts no events.';
+  return `Unknown event type "${type}" for machine "${name}". ${hint}`;
 }
