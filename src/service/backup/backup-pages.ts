@@ -22,6 +22,10 @@ export type PagedMap = (typeof PAGED_MAPS)[number];
 const CLOSING_LINES = { actors: '},"keys":{', keys: '},"earlierKeys":{', earlierKeys: '}}}}}' };
 
 const FIRST_LINE_END = ',"actors":{';
+
+/** The text that follows the first line if all paged maps are empty, without line breaks. */
+const EMPTY_MAPS_SUFFIX = Object.values(CLOSING_LINES).join('');
+
 const NEWLINE = 0x0a;
 
 export interface BackupPage {
@@ -50,31 +54,39 @@ export function parsePage({ text }: BackupPage): [key: string, value: unknown][]
 
 /** Yields the JSON of `head`, with the pages in its snapshot. If the pages fail, the JSON stays unfinished. */
 export async function* encodePages(
-  { snapshot, ...head }: { snapshot: Json },
+  head: { snapshot: Json },
   pages: AsyncIterable<BackupPage>,
 ): AsyncGenerator<Buffer> {
-  const {
-    applied: { state, ...applied },
-    ...log
-  } = snapshot as unknown as ActorsSnapshot;
-  const { actors: _actors, keys: _keys, earlierKeys: _earlierKeys, ...rest } = state;
-  const json = JSON.stringify({
-    ...head,
-    snapshot: { ...log, applied: { ...applied, state: rest } },
-  });
-  yield Buffer.from(`${json.slice(0, -'}}}}'.length)}${FIRST_LINE_END}\n`);
-  const open: PagedMap[] = [...PAGED_MAPS];
-  const close = (count: number) =>
-    open
-      .splice(0, count)
-      .map((map) => `${CLOSING_LINES[map]}\n`)
-      .join('');
-  let previous: PagedMap | undefined;
+  const firstLine = stringifyWithEmptyMaps(head).slice(0, -EMPTY_MAPS_SUFFIX.length);
+  yield Buffer.from(`${firstLine}\n`);
+  const unclosedMaps: PagedMap[] = [...PAGED_MAPS];
+  let previousMap: PagedMap | undefined;
   for await (const { map, text } of pages) {
-    yield Buffer.from(`${map === previous ? ',' : close(open.indexOf(map))}${text}\n`);
-    previous = map;
+    const finishedMaps = unclosedMaps.splice(0, unclosedMaps.indexOf(map));
+    const separator = map === previousMap ? ',' : formatClosingLines(finishedMaps);
+    yield Buffer.from(`${separator}${text}\n`);
+    previousMap = map;
   }
-  yield Buffer.from(close(open.length));
+  yield Buffer.from(formatClosingLines(unclosedMaps));
+}
+
+/**
+ * Returns JSON that ends with `EMPTY_MAPS_SUFFIX`. At each level, the property that leads to the
+ * paged maps is removed and added again, which moves it to the end.
+ */
+function stringifyWithEmptyMaps({ snapshot, ...headFields }: { snapshot: Json }): string {
+  const { applied, ...snapshotFields } = snapshot as unknown as ActorsSnapshot;
+  const { state, ...appliedFields } = applied;
+  const { actors: _actors, keys: _keys, earlierKeys: _earlierKeys, ...stateFields } = state;
+  const emptiedState = { ...stateFields, actors: {}, keys: {}, earlierKeys: {} };
+  return JSON.stringify({
+    ...headFields,
+    snapshot: { ...snapshotFields, applied: { ...appliedFields, state: emptiedState } },
+  });
+}
+
+function formatClosingLines(maps: readonly PagedMap[]): string {
+  return maps.map((map) => `${CLOSING_LINES[map]}\n`).join('');
 }
 
 /** Returns an HTTP body that reads the pages only as fast as the client does. */
@@ -109,18 +121,18 @@ export async function decodePages(
     return: () => lines.return().then(() => ({ done: true, value: undefined })),
     [Symbol.asyncIterator]: () => pages,
   };
-  return { json: json + Object.values(CLOSING_LINES).join(''), pages };
+  return { json: json + EMPTY_MAPS_SUFFIX, pages };
 }
 
 async function* readPages(lines: AsyncIterable<string>): AsyncGenerator<BackupPage> {
-  const open: PagedMap[] = [...PAGED_MAPS];
+  const unclosedMaps: PagedMap[] = [...PAGED_MAPS];
   for await (const line of lines) {
-    const [map] = open;
-    if (map && line === CLOSING_LINES[map]) open.shift();
-    else if (map) yield { map, text: line.replace(/^,/, '') };
-    else throw createIncompleteError();
+    const [map] = unclosedMaps;
+    if (!map) throw createIncompleteError();
+    if (line === CLOSING_LINES[map]) unclosedMaps.shift();
+    else yield { map, text: line.replace(/^,/, '') };
   }
-  if (open.length > 0) throw createIncompleteError();
+  if (unclosedMaps.length > 0) throw createIncompleteError();
 }
 
 const createIncompleteError = () => new UsageError('The backup is incomplete. Create it again.');
@@ -130,10 +142,15 @@ async function* splitLines(
   chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
 ): AsyncGenerator<string, void> {
   const parts: Buffer[] = [];
-  for await (let chunk of chunks) {
-    for (let end; (end = chunk.indexOf(NEWLINE)) !== -1; chunk = chunk.subarray(end + 1))
-      yield Buffer.concat([...parts.splice(0), chunk.subarray(0, end)]).toString();
-    if (chunk.length > 0) parts.push(chunk);
+  const takeLine = () => Buffer.concat(parts.splice(0)).toString();
+  for await (const chunk of chunks) {
+    let start = 0;
+    for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
+      parts.push(chunk.subarray(start, end));
+      yield takeLine();
+      start = end + 1;
+    }
+    if (start < chunk.length) parts.push(chunk.subarray(start));
   }
-  if (parts.length > 0) yield Buffer.concat(parts.splice(0)).toString();
+  if (parts.length > 0) yield takeLine();
 }
