@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { LaunchCommand } from '../../bundler/launch/launch.ts';
 import { packageFolder } from '../../package-folder.ts';
 import { createLog } from '../../node/runtime/log.ts';
-import { TEST_MODE_VARIABLE } from '../../transport/nats/subscribe-node.ts';
+import { TEST_MODE_VARIABLE } from '../../transport/nats/simulated-partitions.ts';
 import type { Host } from '../../harness/cluster/hosts/host.ts';
 import { NatsHost, type NatsClusterAddress } from '../../harness/cluster/hosts/nats-host.ts';
 import { ProcessHost, type ProcessHostOptions } from '../../harness/cluster/hosts/process-host.ts';

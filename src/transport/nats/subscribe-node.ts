@@ -1,8 +1,15 @@
 import type { EndpointId, Message } from '../../node/wire/message.ts';
 import type { NatsTransport } from './nats-transport.ts';
 
-/** The environment variable that lets the test harness simulate partitions on a node. */
-export const TEST_MODE_VARIABLE = 'MAELSTATE_TEST';
+interface NodeListeners {
+  /** Receives the messages that are addressed to the node. */
+  onDirectMessage(message: unknown): void;
+  /** Receives the node's share of the requests to any node, with the node's ID as `dest`. */
+  onClusterRequest(message: unknown): void;
+}
+
+/** The NATS queue group in which a cluster's nodes share requests. */
+const QUEUE_GROUP = 'nodes';
 
 /**
  * Returns the subject for requests to any node in a cluster. NATS delivers each one to a single
@@ -16,20 +23,12 @@ export function getAnyNodeSubject(cluster: string): string {
 export function subscribeNode(
   wire: NatsTransport,
   nodeId: EndpointId,
-  onMessage: (message: unknown) => void,
+  { onDirectMessage, onClusterRequest }: NodeListeners,
 ): void {
-  const subject = wire.getSubject(nodeId);
-  if (process.env[TEST_MODE_VARIABLE]) {
-    let blockedSenders: unknown = [];
-    wire.listen(getPartitionSubject(subject), (ids) => (blockedSenders = ids));
-    wire.listen(subject, (message) => {
-      if (!(blockedSenders as EndpointId[]).includes((message as Message).src)) onMessage(message);
-    });
-  } else wire.listen(subject, onMessage);
-  const onClusterRequest = (message: unknown) =>
-    onMessage({ ...(message as Message), dest: nodeId });
-  wire.listen(getAnyNodeSubject(wire.cluster), onClusterRequest, 'nodes');
+  wire.listen(wire.getSubject(nodeId), onDirectMessage);
+  wire.listen(
+    getAnyNodeSubject(wire.cluster),
+    (message) => onClusterRequest({ ...(message as Message), dest: nodeId }),
+    QUEUE_GROUP,
+  );
 }
-
-/** Returns the subject on which the test harness sends a node the IDs of the senders to ignore. */
-export const getPartitionSubject = (subject: string) => `${subject}.cut`;

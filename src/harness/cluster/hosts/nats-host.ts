@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Log } from '../../../node/api/log.ts';
-import { getAnyNodeSubject, getPartitionSubject } from '../../../transport/nats/subscribe-node.ts';
+import { getPartitionSubject } from '../../../transport/nats/simulated-partitions.ts';
+import { getAnyNodeSubject } from '../../../transport/nats/subscribe-node.ts';
 import { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { requestNodeLock } from '../../../transport/nats/node-lock.ts';
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
