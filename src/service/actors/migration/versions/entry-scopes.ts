@@ -3,6 +3,20 @@ import { type MachineOutline, PORTABLE_CODE } from '../outline/machine-outline.t
 import { applyRenames, resolveName } from '../outline/names.ts';
 import { type ElementKind, isCopy, pairElements } from '../outline/pair-elements.ts';
 
+/*
+ * A key such as `open.after.7000` can name different timers in different versions. For example:
+ *
+ *   Version 1 has two timers with similar inline code, at 3000 and 7000 ms.
+ *   Version 2 moves them to 7000 and 14000 ms, which blocks the actors of version 1.
+ *   Version 3 only adds entries to `renamed` that map 3000 to 7000, and 7000 to 14000.
+ *
+ * An entry usually describes the previous version, but here that would turn the first timer of
+ * version 2 into the second timer. The timers of version 2 match without entries, and the timers of
+ * version 1 don't, so rule 1 below limits the scope of both entries to version 1.
+ *
+ * "Late entries" in docs/reference/migration.md lists all cases.
+ */
+
 /** A registered machine version. `added` has the entries of `renamed` that are new in it. */
 export interface ParsedVersion {
   number: number;
@@ -34,7 +48,8 @@ export function findEntryScope(name: string, version: ParsedVersion, all: Parsed
     entries.some(([key, target]) => {
       const { element: old, siblings: olds = [] } = resolveName(other.outline, key) ?? {};
       if (!old) return false;
-      // A dropped branch blocked actors in c53800a4, so an entry can be meant for only those actors.
+      // Earlier releases blocked an actor whose timer lost a branch, and an entry can be meant for
+      // only those actors. So a dropped branch doesn't count as a match here.
       const { next } = pairElements(kind as ElementKind, olds, news, false).get(old) ?? {};
       const hasMoved = old.name ? next?.name !== old.name : next !== news[olds.indexOf(old)];
       return !next || hasMoved || (other === previous && target === null && !isCopy(old, next));
