@@ -3,7 +3,8 @@ import type { RaftMessageEvent } from '../messages.ts';
 import { getOwnProperty } from '../state/get-own-property.ts';
 import type { Entry, Proposal } from '../state/log.ts';
 import { isSelfVoter, getCurrentMembers, getVotingFollowers } from '../state/members.ts';
-import type { FollowerState, LeaderState, RaftState } from '../state/raft-state.ts';
+import type { FollowerState, LeaderState } from '../state/leader-state.ts';
+import type { RaftState } from '../state/raft-state.ts';
 import { getFollowerIds, updateReplicators } from './replicators.ts';
 import type { RaftStep } from './step.ts';
 

@@ -1,6 +1,6 @@
 import type { EndpointId } from 'maelstate';
 import type { FollowerResponse, LeaderUpdate, ReplicatorEvent } from '../replicator.ts';
-import { type FollowerState, initialFollowerState } from '../state/raft-state.ts';
+import { type FollowerState, initialFollowerState } from '../state/leader-state.ts';
 import type { RaftStep } from './step.ts';
 
 const getReplicatorId = (follower: EndpointId) => `replicator.${follower}`;

@@ -2,7 +2,8 @@ import { type EndpointId, RpcError } from 'maelstate';
 import { computeStateDiff, type StateSummary } from '../state/state-summary.ts';
 import type { Command } from '../service.ts';
 import { getMoment } from '../state/applied.ts';
-import type { RaftState, StateSize } from '../state/raft-state.ts';
+import type { StateSize } from '../state/state-size.ts';
+import type { RaftState } from '../state/raft-state.ts';
 import type { RaftStep } from './step.ts';
 
 /*
