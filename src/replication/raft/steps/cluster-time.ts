@@ -22,6 +22,9 @@ import type { RaftStep } from './step.ts';
  * Because cluster time never decreases, it stays ahead of clocks that were fast and then corrected.
  * Entries record the difference as `clockLag`, so that downtime can still be measured after a full
  * restart.
+ *
+ * An offset is a time minus this node's monotonic `now()`, so it stays constant while both advance.
+ * `state.timeLag` is the offset of cluster time.
  */
 
 /**
@@ -43,7 +46,7 @@ const MAX_SLEW_RATE = 0.1;
 const CLOCK_CHECK_INTERVAL_MS = 1000;
 const SETTLING_CHECK_INTERVAL_MS = 100;
 
-/** Clock offset above which a warning is logged, in milliseconds. */
+/** How far a clock can be from cluster time before a warning is logged, in milliseconds. */
 const TOLERANCE_MS = 5000;
 
 /**
@@ -52,10 +55,12 @@ const TOLERANCE_MS = 5000;
  */
 const WRONG_CLOCK_THRESHOLD = 3;
 
-/** A restarted single node warns that many alarms may be due if its data is older than this. */
 const DAY_MS = 24 * 3_600_000;
 
-/** The smallest clock lag that entries record, and the smallest change that gets an entry of its own, in milliseconds. */
+/**
+ * The smallest clock lag that entries record, and the smallest change that gets an entry of its
+ * own, in milliseconds.
+ */
 const MIN_CLOCK_LAG_MS = 1000;
 
 /**
@@ -66,7 +71,7 @@ const SMALL_CLOCK_LAG_MS = 60_000;
 const MAX_DOWNTIME_MS = 30 * DAY_MS;
 
 /** Maximum age of the last entry's timestamp for a read to use it, in milliseconds. */
-const MAX_AGE_MS = 100;
+const MAX_LOG_TIME_AGE_MS = 100;
 
 /** Minimum alarm timer delay, which rate-limits an alarm that is still due after it fires. */
 const MIN_ALARM_MS = 20;
@@ -123,51 +128,70 @@ export function syncTimeFromLeader(
 export function initLeaderTime(
   step: RaftStep,
 ): Pick<LeaderState, 'settlesAt' | 'timeSetAt' | 'wrongClocks' | 'clockLag' | 'isCatchingUp'> {
-  const { state, quorumSize } = step;
-  const { timeLag, persistent, applied, election } = state;
+  const { state } = step;
+  const { timeLag: knownOffset, persistent, applied } = state;
   const { log } = persistent;
-  let latest = applied.now;
-  for (let index = applied.index + 1; index <= log.last; index++) {
-    latest = Math.max(latest, log.at(index)?.now ?? 0);
-  }
+  const logTime = getLogTime(state);
   const now = state.now();
-  const clocks = [getClusterTime(state), ...Object.values(election.clocks)];
-  if (timeLag === null && latest > 0 && getCurrentMembers(state).length === 1)
-    warnAboutClockGap(step, latest);
-  const quorumTime = getQuorumTime(clocks, quorumSize);
-  // A voter that knows the cluster's time reports that instead of its clock, and its report already includes the lag.
-  const clock = Math.min(quorumTime, getClusterTime(state));
   const { clockLag: recordedLag = 0 } = log.at(log.last) ?? applied;
-  const clockLag = timeLag === null ? getLagAfterRestart(clock, latest, recordedLag) : recordedLag;
-  const estimatedOffset = timeLag ?? Math.max(quorumTime, clock + clockLag) - now;
-  state.election = { ...election, clocks: {} };
-  state.timeLag = Math.max(estimatedOffset, Math.ceil(latest - now));
-  const settlesAt = timeLag === null ? now + SETTLING_PERIOD_MS : 0;
+  const { offset, clockLag } =
+    knownOffset === null
+      ? estimateAfterRestart(step, now, logTime, recordedLag)
+      : { offset: knownOffset, clockLag: recordedLag };
+  state.election = { ...state.election, clocks: {} };
+  state.timeLag = Math.max(offset, Math.ceil(logTime - now));
+  const settlesAt = knownOffset === null ? now + SETTLING_PERIOD_MS : 0;
   return { settlesAt, timeSetAt: now, wrongClocks: {}, clockLag, isCatchingUp: false };
+}
+
+/** Returns the latest cluster time in the log, or 0 if there is none. */
+function getLogTime({ applied, persistent: { log } }: RaftState): number {
+  let time = applied.now;
+  for (let index = applied.index + 1; index <= log.last; index++) {
+    time = Math.max(time, log.at(index)?.now ?? 0);
+  }
+  return time;
+}
+
+/** Estimates the offset of cluster time from the times that the voters reported in the election. */
+function estimateAfterRestart(
+  step: RaftStep,
+  now: number,
+  logTime: number,
+  recordedLag: number,
+): { offset: number; clockLag: number } {
+  const { state, quorumSize } = step;
+  const reportedTimes = [getClusterTime(state), ...Object.values(state.election.clocks)];
+  if (logTime > 0 && getCurrentMembers(state).length === 1) warnAboutClockGap(step, logTime);
+  const quorumTime = getQuorumTime(reportedTimes, quorumSize);
+  // A voter that knows the cluster time reports that instead of its clock, and its report already
+  // includes the lag.
+  const wallTime = Math.min(quorumTime, getClusterTime(state));
+  const clockLag = getLagAfterRestart(wallTime, logTime, recordedLag);
+  return { offset: Math.max(quorumTime, wallTime + clockLag) - now, clockLag };
 }
 
 /**
  * Returns how much to add to the clock after all nodes were stopped, so that the downtime counts.
  *
- * A lag is also recorded while a clock is wrongly behind, such as after a boot without NTP. If that clock is corrected
- * during the downtime, adding the lag would move the time ahead permanently and fire timers early. So a large lag is
- * dropped if the clock has caught up with the log, or if the downtime would be implausibly long.
- *
- * @param latest the time of the last log entry
+ * A lag is also recorded while a clock is wrongly behind, such as after a boot without NTP. If that
+ * clock is corrected during the downtime, adding the lag would move the time ahead permanently and
+ * fire timers early. So a large lag is dropped if the clock has caught up with the log, or if the
+ * downtime would be implausibly long.
  */
-function getLagAfterRestart(clock: number, latest: number, recordedLag: number): number {
+function getLagAfterRestart(wallTime: number, logTime: number, recordedLag: number): number {
   if (recordedLag <= SMALL_CLOCK_LAG_MS) return recordedLag;
-  const downtime = clock + recordedLag - latest;
-  return clock < latest && downtime <= MAX_DOWNTIME_MS ? recordedLag : 0;
+  const downtime = wallTime + recordedLag - logTime;
+  return wallTime < logTime && downtime <= MAX_DOWNTIME_MS ? recordedLag : 0;
 }
 
 /**
  * Logs a warning when a single node restarts with a clock that is more than a day ahead of its last
  * entry, or behind that entry.
  */
-function warnAboutClockGap(step: RaftStep, latest: number): void {
+function warnAboutClockGap(step: RaftStep, logTime: number): void {
   const { state } = step;
-  const elapsedMs = getClusterTime(state) - latest;
+  const elapsedMs = getClusterTime(state) - logTime;
   if (elapsedMs > DAY_MS) {
     const days = Math.round(elapsedMs / DAY_MS);
     step.log(
@@ -183,27 +207,30 @@ function warnAboutClockGap(step: RaftStep, latest: number): void {
 /**
  * Returns the bounds for a follower's clock offset after it responded to a round.
  *
- * The follower read its clock before the answer arrived, which gives a lower bound. If the leader timed the round, the
- * follower also read its clock after the round began, which gives an upper bound.
+ * The follower read its clock before the response arrived, which gives a lower bound. If the leader
+ * timed the round, the follower also read it after the round began, which gives an upper bound.
  */
 export function measureClock(
   { timedRound, maxClock }: FollowerState,
   round: number,
-  clock: number,
+  reportedTime: number,
   now: number,
 ): Pick<FollowerState, 'clock' | 'maxClock'> {
   const isTimed = timedRound !== undefined && round >= timedRound.round;
-  return { clock: clock - now, maxClock: isTimed ? clock - timedRound.at : maxClock };
+  return { clock: reportedTime - now, maxClock: isTimed ? reportedTime - timedRound.at : maxClock };
 }
 
-/** How far a member's clock is ahead of the leader's `now`, in milliseconds. Message delays widen the range. */
-interface ClockRange {
-  id: EndpointId;
+/** The bounds of a wall clock's offset, in milliseconds. Message delays widen the range. */
+interface OffsetRange {
   min: number;
   max: number;
 }
 
-/** Returns the clock range of each voting member. The range is unbounded for members that have not responded yet. */
+interface ClockRange extends OffsetRange {
+  id: EndpointId;
+}
+
+/** Returns the clock range of each voter. It is unbounded until the voter responds. */
 function getClockRanges(state: RaftState): ClockRange[] {
   const offset = getWallClockOffset(state);
   const followerRanges = getVotingFollowers(state).map(
@@ -219,99 +246,124 @@ function getClockRanges(state: RaftState): ClockRange[] {
 
 const hasResponded = ({ min }: ClockRange) => min > -Infinity;
 
-/** Returns the part of a clock's offset from the cluster's time that message delays can't explain. */
-const getClockError = ({ min, max }: ClockRange, timeLag: number) =>
-  Math.round(Math.min(Math.max(timeLag, min), max) - timeLag);
+/** Returns the part of a clock's lead over cluster time that message delays can't explain. */
+const getClockError = ({ min, max }: ClockRange, clusterOffset: number) =>
+  Math.round(Math.min(Math.max(clusterOffset, min), max) - clusterOffset);
+
+/** Returns the offset of cluster time on a leader, where `initLeaderTime` has set it. */
+const getLeaderOffset = ({ timeLag }: RaftState) => timeLag as number;
 
 /**
- * Returns the offset of each responding voter's clock from cluster time, in milliseconds. Call this
- * only on the leader.
+ * Returns how far each responding voter's clock is ahead of cluster time, in milliseconds. Call
+ * this only on the leader.
  */
 export function getClockOffsets(state: RaftState): Record<EndpointId, number> {
   const clocks = getClockRanges(state).filter(hasResponded);
   return Object.fromEntries(
-    clocks.map((range) => [range.id, getClockError(range, state.timeLag as number)]),
+    clocks.map((range) => [range.id, getClockError(range, getLeaderOffset(state))]),
   );
 }
 
 /**
- * Moves the cluster's time forward toward the time that a majority of the clocks have reached, and logs wrong clocks.
+ * Compares the voters' clocks if a comparison is due. Moves cluster time toward the time that a
+ * majority of them have reached, and logs wrong clocks.
  *
- * @returns whether the clock lag changed, in which case the leader must append an entry to record it
+ * @returns Whether the clock lag changed. If so, the leader must append an entry to record it.
  */
 export function adjustClusterTime(step: RaftStep): boolean {
-  const { state, quorumSize } = step;
-  const { timeSetAt, settlesAt, clockLag, round } = step.leader;
+  const { state } = step;
+  const { timeSetAt, settlesAt } = step.leader;
   const now = state.now();
   const intervalMs = now < settlesAt ? SETTLING_CHECK_INTERVAL_MS : CLOCK_CHECK_INTERVAL_MS;
   if (now - timeSetAt < intervalMs) return false;
   const clocks = getClockRanges(state);
-  const reachedAtLeast = getQuorumTime(
-    clocks.map(({ min }) => min),
-    quorumSize,
-  );
-  const reachedAtMost = getQuorumTime(
-    clocks.map(({ max }) => max),
-    quorumSize,
-  );
-  const maxAdjustment = now < settlesAt ? Infinity : (now - timeSetAt) * MAX_SLEW_RATE;
-  const lagBefore = state.timeLag as number;
-  const timeLag = lagBefore + Math.max(0, Math.min(reachedAtLeast - lagBefore, maxAdjustment));
-  state.timeLag = timeLag;
-  step.updateLeader({ timeSetAt: now });
-  logWrongClocks(step, clocks, reachedAtMost);
+  const majority = getMajorityRange(clocks, step.quorumSize);
+  slewClusterTime(step, majority, now);
+  logWrongClocks(step, clocks, majority);
   if (!state.wallClock) return false;
+  logCatchingUp(step, majority);
+  remeasureSuspectClocks(step, clocks);
+  return updateClockLag(step, majority);
+}
 
-  const isCatchingUp = reachedAtLeast - timeLag > TOLERANCE_MS;
-  if (isCatchingUp && !step.leader.isCatchingUp) {
-    const seconds = Math.round((reachedAtLeast - timeLag) / 1000);
+/** Returns the bounds of the offset that a majority of the clocks have reached. */
+function getMajorityRange(clocks: readonly ClockRange[], quorumSize: number): OffsetRange {
+  const lowerBounds = clocks.map(({ min }) => min);
+  const upperBounds = clocks.map(({ max }) => max);
+  return {
+    min: getQuorumTime(lowerBounds, quorumSize),
+    max: getQuorumTime(upperBounds, quorumSize),
+  };
+}
+
+/** Moves cluster time forward toward the majority, at a limited rate after the settling period. */
+function slewClusterTime(step: RaftStep, majority: OffsetRange, now: number): void {
+  const { timeSetAt, settlesAt } = step.leader;
+  const maxAdjustment = now < settlesAt ? Infinity : (now - timeSetAt) * MAX_SLEW_RATE;
+  const offset = getLeaderOffset(step.state);
+  step.state.timeLag = offset + Math.max(0, Math.min(majority.min - offset, maxAdjustment));
+  step.updateLeader({ timeSetAt: now });
+}
+
+/** Logs each clock that is wrong in several consecutive comparisons. */
+function logWrongClocks(
+  step: RaftStep,
+  clocks: readonly ClockRange[],
+  majority: OffsetRange,
+): void {
+  const counts: [EndpointId, number][] = [];
+  for (const clock of clocks) {
+    const { id, min } = clock;
+    const errorMs = getClockError(clock, getLeaderOffset(step.state));
+    // A clock that agrees with the majority isn't wrong just because cluster time is catching up.
+    const isAhead = errorMs > TOLERANCE_MS && min - majority.max > TOLERANCE_MS;
+    if (!isAhead && errorMs >= -TOLERANCE_MS) continue;
+    const count = (getOwnProperty(step.leader.wrongClocks, id) ?? 0) + 1;
+    counts.push([id, count]);
+    if (count !== WRONG_CLOCK_THRESHOLD) continue;
+    const seconds = Math.round(Math.abs(errorMs) / 1000);
+    const direction = isAhead ? 'ahead of' : 'behind';
+    step.log(
+      `The clock of ${id} is ${seconds} s ${direction} cluster time. Synchronize it, for example with NTP.`,
+    );
+  }
+  step.updateLeader({ wrongClocks: Object.fromEntries(counts) });
+}
+
+/** Logs once each time that cluster time falls behind the majority. */
+function logCatchingUp(step: RaftStep, majority: OffsetRange): void {
+  const behindMs = majority.min - getLeaderOffset(step.state);
+  const isCatchingUp = behindMs > TOLERANCE_MS;
+  if (isCatchingUp === step.leader.isCatchingUp) return;
+  if (isCatchingUp) {
+    const seconds = Math.round(behindMs / 1000);
     step.log(
       `Cluster time is ${seconds} s behind the clocks of a majority and is catching up. ` +
         "Either those clocks were set forward, or the previous leader's messages were delayed.",
     );
   }
-  if (isCatchingUp !== step.leader.isCatchingUp) step.updateLeader({ isCatchingUp });
-
-  // Heartbeats aren't timed. Start a timed round to tell a slow network from a wrong clock.
-  if (clocks.some((range) => hasResponded(range) && Math.abs(range.min - timeLag) > TOLERANCE_MS)) {
-    step.updateLeader({ round: round + 1 });
-    updateReplicators(step, getFollowerIds(step), true);
-  }
-
-  const isMeasured = reachedAtMost < Infinity || timeLag - reachedAtLeast < MIN_CLOCK_LAG_MS;
-  const measuredLag = Math.max(0, Math.floor(timeLag - reachedAtMost));
-  if (!isMeasured || Math.abs(measuredLag - clockLag) < MIN_CLOCK_LAG_MS) return false;
-  step.updateLeader({ clockLag: measuredLag });
-  return true;
+  step.updateLeader({ isCatchingUp });
 }
 
-/**
- * Logs each clock that is wrong in several consecutive comparisons.
- *
- * @param majorityClock the upper bound for the clock offset of a majority. A clock that agrees with the majority isn't
- *   wrong just because the cluster's time is still catching up.
- */
-function logWrongClocks(
-  step: RaftStep,
-  clocks: readonly ClockRange[],
-  majorityClock: number,
-): void {
-  const timeLag = step.state.timeLag as number;
-  const counts: [EndpointId, number][] = [];
-  for (const clock of clocks) {
-    const { id, min } = clock;
-    const offset = getClockError(clock, timeLag);
-    const isAhead = offset > TOLERANCE_MS && min - majorityClock > TOLERANCE_MS;
-    if (!isAhead && offset >= -TOLERANCE_MS) continue;
-    const count = (getOwnProperty(step.leader.wrongClocks, id) ?? 0) + 1;
-    counts.push([id, count]);
-    if (count !== WRONG_CLOCK_THRESHOLD) continue;
-    const seconds = `${Math.round(Math.abs(offset) / 1000)} s ${offset > 0 ? 'ahead of' : 'behind'}`;
-    step.log(
-      `The clock of ${id} is ${seconds} cluster time. Synchronize it, for example with NTP.`,
-    );
-  }
-  step.updateLeader({ wrongClocks: Object.fromEntries(counts) });
+/** Starts a timed round to tell a slow network from a wrong clock. Heartbeats aren't timed. */
+function remeasureSuspectClocks(step: RaftStep, clocks: readonly ClockRange[]): void {
+  const offset = getLeaderOffset(step.state);
+  const isSuspect = (clock: ClockRange) =>
+    hasResponded(clock) && Math.abs(clock.min - offset) > TOLERANCE_MS;
+  if (!clocks.some(isSuspect)) return;
+  step.updateLeader({ round: step.leader.round + 1 });
+  updateReplicators(step, getFollowerIds(step), true);
+}
+
+/** Records how far the majority is behind cluster time. Returns whether the recorded lag changed. */
+function updateClockLag(step: RaftStep, majority: OffsetRange): boolean {
+  const offset = getLeaderOffset(step.state);
+  // Without an upper bound, the lower bound can still show that the lag is negligible.
+  const isMeasured = majority.max < Infinity || offset - majority.min < MIN_CLOCK_LAG_MS;
+  const clockLag = Math.max(0, Math.floor(offset - majority.max));
+  if (!isMeasured || Math.abs(clockLag - step.leader.clockLag) < MIN_CLOCK_LAG_MS) return false;
+  step.updateLeader({ clockLag });
+  return true;
 }
 
 /**
@@ -341,7 +393,7 @@ export function stampEntry(step: RaftStep, proposal: Proposal): Entry {
  */
 export function isLogTimeStale(step: RaftStep): boolean {
   const { log } = step.state.persistent;
-  return readLeaderTime(step) - (log.at(log.last)?.now ?? 0) > MAX_AGE_MS;
+  return readLeaderTime(step) - (log.at(log.last)?.now ?? 0) > MAX_LOG_TIME_AGE_MS;
 }
 
 /**
