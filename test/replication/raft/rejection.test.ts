@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { describeRejection } from '../../../src/replication/raft/rejection.ts';
+import { describeRejection } from '../../../src/replication/raft/view/rejection.ts';
 
 const entry = (text: string, term: number) => ({ text, term, isCommitted: false });
 const [first, second, other] = [entry('x=1', 1), entry('x=2', 1), entry('y=5', 2)];
