@@ -21,7 +21,7 @@ for (let isLastStep = false; !isLastStep;) {
   await tab.getByRole('button', { name: 'Save SVG' }).click();
   const drawing = readFileSync(await (await download).path(), 'utf8');
   const sentence = await tab.locator('.sentence').textContent();
-  isLastStep = sentence.includes('End of the scenario');
+  isLastStep = (await tab.locator('.sentence').getAttribute('data-scenario-end')) === 'true';
   // Default descriptions of message deliveries and elapsed time don't count as captions.
   const hasCaption = !/^(\d+|An?) .*(pass|arrive|lost|never gets)/.test(sentence);
   steps.push({ drawing, hasCaption, seconds: hasCaption ? CAPTION_SECONDS : STEP_SECONDS });

@@ -97,11 +97,12 @@ async function buildExampleReport() {
 function publishExampleReport() {
   const pages = [
     ['lost-value.html', 'store/latest/report.html', 'Report'],
-    ['steps.html', 'steps.html', 'Step through it'],
+    ['steps.html', 'steps.html', 'Step through it', ' id="player-link"'],
   ];
   for (const [name, source] of pages) {
     const links = pages.map(
-      ([to, , text]) => `<a href="${to}"${to === name ? ' aria-current="page"' : ''}>${text}</a>`,
+      ([to, , text, attributes = '']) =>
+        `<a href="${to}"${attributes}${to === name ? ' aria-current="page"' : ''}>${text}</a>`,
     );
     const nav = `<nav class="site" aria-label="Pages"><a href="${values.base}">maelstate</a>${links.join('')}</nav>`;
     const page = readFileSync(join(runDirectory, source), 'utf8');

@@ -1,7 +1,7 @@
-/** The label and URL of a header link. */
-type Link = readonly [name: string, address: string];
+/** The label and URL of a header link, and an element ID if the page's script looks for it. */
+export type HeaderLink = readonly [name: string, url: string, id?: string];
 
-const SITE_LINKS: readonly Link[] = [
+const SITE_LINKS: readonly HeaderLink[] = [
   ['Runs', '/'],
   ['Live', '/nodes'],
   ['Play', '/play'],
@@ -11,7 +11,7 @@ const SITE_LINKS: readonly Link[] = [
 export interface RunPages {
   /** The group's title, as HTML. */
   title: string;
-  pages: readonly Link[];
+  pages: readonly HeaderLink[];
 }
 
 /**
@@ -21,8 +21,11 @@ export interface RunPages {
  *   current.
  */
 export function addSiteHeader(page: string, currentUrl: string, run?: RunPages): string {
-  const toLink = ([name, url]: Link) =>
-    `<a href="${url}"${url === currentUrl ? ' aria-current="page"' : ''}>${name}</a>`;
+  const toLink = ([name, url, id]: HeaderLink) => {
+    const idAttribute = id ? ` id="${id}"` : '';
+    const currentAttribute = url === currentUrl ? ' aria-current="page"' : '';
+    return `<a href="${url}"${idAttribute}${currentAttribute}>${name}</a>`;
+  };
   const runLinks = run && `<span>${run.title}</span>${run.pages.map(toLink).join('')}`;
   const links = `<b>maelstate</b>${SITE_LINKS.map(toLink).join('')}${runLinks ?? ''}`;
   return page.replace(

@@ -13,7 +13,7 @@ import { listRuns } from '../results/list-runs.ts';
 import { INSPECTION_FILE } from '../results/run-writer.ts';
 import { isReplayableFailure, readRunFile } from '../results/saved-run.ts';
 import { findComparableRuns, renderRunComparison } from './comparison-page.ts';
-import { type RunPages, addSiteHeader } from './page-header.ts';
+import { type HeaderLink, type RunPages, addSiteHeader } from './page-header.ts';
 import { formatRunTitle } from './run-names.ts';
 import { toRunsPage } from './runs-page.ts';
 import { toViewerPage } from './viewer-page.ts';
@@ -228,19 +228,16 @@ function getPlayerLinks(nodes: readonly string[]): RunPages | undefined {
 function getRunLinks(root: string, run: string): RunPages | undefined {
   const file = resolveRunFile(root, run, 'run.json');
   const savedRun = file === undefined ? undefined : readRunFile(dirname(file));
-  const pages = [
-    ['Report', `/${run}/`, resolveRunFile(root, run, 'report.html')],
-    ['Nodes', `/nodes?run=${run}`, resolveRunFile(root, run, INSPECTION_FILE)],
-    ['Step through it', `/play?run=${run}`, savedRun && isReplayableFailure(savedRun)],
-    ['Open in player', `/play?run=${run}`, savedRun?.isSimulated && !isReplayableFailure(savedRun)],
-    ['Compare', `/compare?run=${run}`, isComparable(root, run)],
-  ] as const;
-  const availablePages = pages.flatMap(([name, url, isAvailable]) =>
-    isAvailable ? [[name, url] as const] : [],
-  );
-  return availablePages.length === 0
-    ? undefined
-    : { title: formatRunTitle(run), pages: availablePages };
+  const pages: HeaderLink[] = [];
+  if (resolveRunFile(root, run, 'report.html')) pages.push(['Report', `/${run}/`]);
+  if (resolveRunFile(root, run, INSPECTION_FILE)) pages.push(['Nodes', `/nodes?run=${run}`]);
+  if (savedRun && isReplayableFailure(savedRun)) {
+    pages.push(['Step through it', `/play?run=${run}`, 'player-link']);
+  } else if (savedRun?.isSimulated) {
+    pages.push(['Open in player', `/play?run=${run}`]);
+  }
+  if (isComparable(root, run)) pages.push(['Compare', `/compare?run=${run}`]);
+  return pages.length === 0 ? undefined : { title: formatRunTitle(run), pages };
 }
 
 function isComparable(root: string, run: string): boolean {

@@ -108,7 +108,7 @@ export function PlayPage({
           />
         )}
         {hasTimeline && <MessageTimeline player={player} />}
-        <p class="sentence" role="status">
+        <p class="sentence" role="status" data-scenario-end={isEnd}>
           {sentence}
           {at === 1 && !hasNext && ' Click a node to send it a request.'}
           {isEnd && ' End of the scenario. You can continue with your own steps.'}
