@@ -2,7 +2,9 @@ import {
   type Chart,
   type ChartReaction,
   flattenChartStates,
+  formatDelayTrigger,
   formatTrigger,
+  parseDelayTrigger,
 } from '../../../node/statechart/chart.ts';
 import { getTransitionNoteKey } from '../../shared/statechart/chart-notes.ts';
 
@@ -31,7 +33,7 @@ export function formatEventType(type: string, chart?: Chart): string {
   const [, delay] = /^xstate\.after\.([^.]+)\./.exec(type) ?? [];
   if (delay !== undefined) {
     if (chart) return getTimerLabel(chart, type).text;
-    return formatTrigger(/^\d+$/.test(delay) ? `after ${delay} ms` : `after ${delay}`);
+    return formatTrigger(formatDelayTrigger(delay));
   }
   return type === 'xstate.init' ? 'starts' : type.replace(/^(xstate|maelstate)\./, '');
 }
@@ -42,7 +44,7 @@ export function formatEventType(type: string, chart?: Chart): string {
  */
 export function getTimerLabel(chart: Chart, event: string): ChartLabel {
   const transition = listChartTransitions(chart).find(({ trigger, source }) => {
-    const [, delay] = /^after (.+?)( ms)?$/.exec(trigger) ?? [];
+    const delay = parseDelayTrigger(trigger);
     return event === `xstate.after.${delay}.${getStateNodeId(chart, source)}`;
   });
   if (!transition) return { text: event, place: '' };
