@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks';
-import type { SnapshotRecord } from '../../../node/inspector/inspection-event.ts';
 import type {
   ConsoleData,
   HistoryEntry,
@@ -25,10 +24,10 @@ function ActorLink({ data, to: { machine, id } }: { data: ConsoleData; to: Actor
 }
 
 /** Links to the actors that this actor exchanged events with, according to its retained history. */
-export function RelatedActors({ data, records }: { data: ConsoleData; records: SnapshotRecord[] }) {
-  const addresses = records.flatMap(({ snapshot }) => {
-    const { from, sent = [] } = snapshot as unknown as HistoryEntry;
-    return [...(from ? [from] : []), ...sent.map(({ to }) => to)];
+export function RelatedActors({ data, entries }: { data: ConsoleData; entries: HistoryEntry[] }) {
+  const addresses = entries.flatMap(({ from, sent = [] }) => {
+    const recipients = sent.map(({ to }) => to);
+    return from ? [from, ...recipients] : recipients;
   });
   const relatedActors = new Map(
     addresses.map((address) => [`${address.machine} ${address.id}`, address]),

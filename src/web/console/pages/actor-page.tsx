@@ -1,6 +1,9 @@
 import { useState } from 'preact/hooks';
-import type { SnapshotRecord } from '../../../node/inspector/inspection-event.ts';
-import type { ActorDetails, ConsoleData } from '../../../service/http/console-data.ts';
+import type {
+  ActorDetails,
+  ConsoleData,
+  HistoryEntry,
+} from '../../../service/http/console-data.ts';
 import { EventsView } from '../../inspect/records/events-view.tsx';
 import { emptyRecordFilters, useFilteredPositions } from '../../inspect/records/filters.ts';
 import { JsonText } from '../../shared/context/json-text.tsx';
@@ -14,6 +17,7 @@ import { ActorList, StatusBadge } from '../components/actor-list.tsx';
 import {
   describeRecordEvents,
   findLastEventOfType,
+  getEntryTime,
   useActorHistory,
 } from '../data/use-actor-history.ts';
 import { RelatedActors, UndeliveredEventList } from '../components/deliveries.tsx';
@@ -38,29 +42,18 @@ interface ActorPageProps {
 export function ActorPage({ data, id, at, onSelectVersion }: ActorPageProps) {
   const address = buildActorUrl(data.name, id);
   const [latest, refresh] = usePolling<ActorDetails>(address);
-  const recording = useActorHistory(address, latest);
+  const { entries, isWhole, recording } = useActorHistory(address, latest);
   const [filters, setFilters] = useState(emptyRecordFilters);
-  const describe = (position: number) =>
-    describeRecordEvents(data.chart, recording.at(position) as SnapshotRecord);
+  const describe = (position: number) => describeRecordEvents(data.chart, recording, position);
   const visiblePositions = useFilteredPositions(recording, filters, describe);
-  const records = recording.records as SnapshotRecord[];
-  const lastPosition = records.length - 1;
-  const selectedIndex = records.findIndex((record) => record.id === at);
-  const isLatest = selectedIndex === -1;
-  const position = isLatest ? lastPosition : selectedIndex;
-  const seek = (targetPosition: number) =>
-    onSelectVersion(
-      targetPosition >= lastPosition ? undefined : records[Math.max(0, targetPosition)]?.id,
-    );
-  useKeyboardShortcuts({
-    ArrowLeft: () => seek(position - 1),
-    ArrowRight: () => seek(position + 1),
-    End: () => seek(lastPosition),
-    '/': () => document.querySelector<HTMLInputElement>('input[type=search]')?.focus(),
-  });
-  const record = records[position];
-  const nextRecord = records[position + 1];
-  const actor = isLatest ? latest?.value : (record?.snapshot as unknown as ActorDetails);
+  const { position, lastPosition, isLatest, seek } = useHistoryPosition(
+    entries,
+    at,
+    onSelectVersion,
+  );
+  const entry = entries[position];
+  const nextEntry = entries[position + 1];
+  const actor = isLatest ? latest?.value : entry;
   const isNotFound = latest?.isRejected && !actor;
   const problem = latest?.problem !== undefined && (
     <p class={isNotFound ? 'muted' : 'problem'} role={isNotFound ? 'status' : 'alert'}>
@@ -85,9 +78,12 @@ export function ActorPage({ data, id, at, onSelectVersion }: ActorPageProps) {
     );
   }
   const active = getActivePaths(actor.value);
-  const timing = describeActorTiming(data.chart, actor, isLatest ? latest.at : (record?.at ?? 0));
-  if (record && nextRecord)
-    timing.rows.unshift(['time until next event', formatTimeSpan(nextRecord.at - record.at)]);
+  const entryTime = entry ? getEntryTime(entry) : 0;
+  const timing = describeActorTiming(data.chart, actor, isLatest ? latest.at : entryTime);
+  if (nextEntry) {
+    const gapMs = getEntryTime(nextEntry) - entryTime;
+    timing.rows.unshift(['time until next event', formatTimeSpan(gapMs)]);
+  }
   const { layout } = data;
   return (
     <>
@@ -97,7 +93,7 @@ export function ActorPage({ data, id, at, onSelectVersion }: ActorPageProps) {
       {problem}
       {actor.error !== undefined && <p class="problem">{actor.error}</p>}
       {actor.waits !== undefined && <p class="waits">{actor.waits}</p>}
-      <RelatedActors data={data} records={records} />
+      <RelatedActors data={data} entries={entries} />
       {isLatest && <ActorActions id={id} address={address} actor={actor} onDone={refresh} />}
       {isLatest && actor.undelivered && (
         <UndeliveredEventList
@@ -121,26 +117,27 @@ export function ActorPage({ data, id, at, onSelectVersion }: ActorPageProps) {
           </button>
         </TimeControls>
       </div>
-      <div class={`sides ${layout && record ? '' : 'alone'}`}>
+      <div class={`sides ${layout && entry ? '' : 'alone'}`}>
         {layout && (
           <StatechartViewer
             title={`Statechart of ${id}`}
             layout={layout}
             active={active}
-            taken={record?.transitions ?? []}
-            earlierTransitions={records
+            taken={entry?.transitions ?? []}
+            earlierTransitions={entries
               .slice(0, position)
               .flatMap(({ transitions }) => transitions)}
             notes={timing.notes}
           />
         )}
-        {record && (
+        {entry && (
           <EventsView
             recording={recording}
             describe={describe}
             visiblePositions={visiblePositions}
             position={position}
             isPaused
+            isContextExpanded
             filters={filters}
             onFiltersChange={setFilters}
             onSelect={seek}
@@ -148,14 +145,12 @@ export function ActorPage({ data, id, at, onSelectVersion }: ActorPageProps) {
         )}
         <div class="about">
           <div>
-            {record && !recording.isWhole && (
-              <p class="muted">Older events are no longer retained.</p>
-            )}
+            {entry && !isWhole && <p class="muted">Older events are no longer retained.</p>}
             {isLatest && actor.status === 'active' && (
               <SendEventForm
                 address={address}
                 events={filterHandledEvents(data.chart, active, data.events).map((type) =>
-                  JSON.stringify(findLastEventOfType(records, type) ?? { type }),
+                  JSON.stringify(findLastEventOfType(recording, type) ?? { type }),
                 )}
                 onDone={refresh}
               />
@@ -163,18 +158,40 @@ export function ActorPage({ data, id, at, onSelectVersion }: ActorPageProps) {
             {!isLatest && (
               <p class="muted">You are viewing a past state. Press Now to send events.</p>
             )}
-            {record && (
+            {entry && (
               <CopyButton
                 label="Copy events as a test"
                 text={() => fetchServiceText(`${address}/history?as=test`)}
               />
             )}
           </div>
-          <ActorDetailsPanel rows={timing.rows} actor={actor} hasHistory={record !== undefined} />
+          <ActorDetailsPanel rows={timing.rows} actor={actor} hasHistory={entry !== undefined} />
         </div>
       </div>
     </>
   );
+}
+
+/** Finds the selected version in the history, and binds the keys that move through the history. */
+function useHistoryPosition(
+  entries: readonly HistoryEntry[],
+  selectedVersion: string | undefined,
+  onSelectVersion: (version?: string) => void,
+) {
+  const versions = entries.map(({ version }) => String(version));
+  const lastPosition = versions.length - 1;
+  const selectedPosition = versions.findIndex((version) => version === selectedVersion);
+  const isLatest = selectedPosition === -1;
+  const position = isLatest ? lastPosition : selectedPosition;
+  const seek = (target: number) =>
+    onSelectVersion(target >= lastPosition ? undefined : versions[Math.max(0, target)]);
+  useKeyboardShortcuts({
+    ArrowLeft: () => seek(position - 1),
+    ArrowRight: () => seek(position + 1),
+    End: () => seek(lastPosition),
+    '/': () => document.querySelector<HTMLInputElement>('input[type=search]')?.focus(),
+  });
+  return { position, lastPosition, isLatest, seek };
 }
 
 interface ActorDetailsPanelProps {

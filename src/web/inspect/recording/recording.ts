@@ -15,11 +15,11 @@ import {
   type Seconds,
   type DiagramMessage,
 } from '../../shared/space-time/message-table.ts';
-import { formatLocalTime } from '../../shared/format.ts';
 import { countAtMost, findFirstAbove, findLastAtMost } from './binary-search.ts';
 import { MessageMatcher } from './message-matcher.ts';
 import { getRecordTime } from './reorder-buffer.ts';
 import type { ActorTrack, MessagePositions, NodeTrack, Position } from './tracks.ts';
+import { BroadcastValueIndex, countSnapshotValues } from './value-counts.ts';
 
 /**
  * Timestamps above this value (September 2001) are treated as milliseconds since the Unix epoch.
@@ -32,6 +32,15 @@ const NO_LINKS: readonly string[] = [];
 /** Nodes that exit within this time of the last exit are considered part of the run's shutdown. */
 const SHUTDOWN_WINDOW_SECONDS = 1;
 
+interface RecordingOptions {
+  /** The position of the first record. */
+  first?: Position;
+  /** The timestamp from which seconds are counted. Defaults to the start of the first actor. */
+  startTimeMs?: number | undefined;
+  /** Formats a record's timestamp. By default, times are shown as seconds since the start. */
+  formatTime?: ((timeMs: number) => string) | undefined;
+}
+
 /**
  * A cluster's inspection records in time order, indexed to look up any node's state at any
  * position.
@@ -43,24 +52,19 @@ export class Recording {
   readonly nodes = new Map<string, NodeTrack>();
   readonly messages = new MessageTable();
   title: string | undefined;
-  /**
-   * Whether this is a durable actor's history, whose times are shown as dates instead of seconds
-   * since the start.
-   */
-  isDated = false;
   readonly #actors = new Map<string, ActorTrack>();
   readonly #matcher = new MessageMatcher(this.messages);
-  readonly #messageEnds = new Map<DiagramMessage, MessagePositions>();
+  readonly #messagePositions = new Map<DiagramMessage, MessagePositions>();
   readonly #sentByPosition = new Map<Position, DiagramMessage[]>();
-  readonly #broadcastValues = new Set<string>();
-  /** Positions of the records in which a value was broadcast for the first time. */
-  readonly #newValuePositions: Position[] = [];
+  readonly #broadcastValues = new BroadcastValueIndex();
   readonly #partitionPositions: Position[] = [];
+  readonly #formatTime: RecordingOptions['formatTime'];
   #startTimeMs: number | undefined;
 
-  constructor(first: Position = 0, origin?: number) {
+  constructor({ first = 0, startTimeMs, formatTime }: RecordingOptions = {}) {
     this.first = first;
-    this.#startTimeMs = origin;
+    this.#startTimeMs = startTimeMs;
+    this.#formatTime = formatTime;
   }
 
   /** The position after the last record. */
@@ -91,16 +95,27 @@ export class Recording {
     }
   }
 
+  /** Starts indexing the snapshots of a node's root actor, for a source that has no actor records. */
+  trackRootActor(node: string): void {
+    const sessionId = this.#getOrAddNode(node).root;
+    const actor = { sessionId, node, name: node, chart: null, isRoot: true };
+    this.#actors.set(sessionId, { ...actor, starts: [this.end], snapshots: [] });
+  }
+
   /**
    * Returns a new recording with the latest `count` records, preceded by the records that restore
    * the state before them.
    */
   keepLatest(count: number): Recording {
     const dropCount = Math.max(0, this.records.length - count);
-    const roster = new LatestStateCache();
-    for (const record of this.records.slice(0, dropCount)) roster.add(record);
-    const restoringRecords = [...roster.replay()] as ViewRecord[];
-    const next = new Recording(this.first + dropCount - restoringRecords.length, this.#startTimeMs);
+    const droppedState = new LatestStateCache();
+    for (const record of this.records.slice(0, dropCount)) droppedState.add(record);
+    const restoringRecords = [...droppedState.replay()] as ViewRecord[];
+    const next = new Recording({
+      first: this.first + dropCount - restoringRecords.length,
+      startTimeMs: this.#startTimeMs,
+      formatTime: this.#formatTime,
+    });
     for (const record of restoringRecords) next.add(record);
     for (const record of this.records.slice(dropCount)) next.add(record);
     return next;
@@ -119,11 +134,11 @@ export class Recording {
     return this.messages.end;
   }
 
-  /** Formats the time of a record as seconds, or as a local time if `isDated` is set. */
+  /** Formats the time of a record for display. */
   formatTimeAt(position: Position): string {
     const record = this.at(position);
-    if (!this.isDated || !record) return `${this.getSecondsAt(position).toFixed(3)} s`;
-    return formatLocalTime(new Date(getRecordTime(record)));
+    if (record && this.#formatTime) return this.#formatTime(getRecordTime(record));
+    return `${this.getSecondsAt(position).toFixed(3)} s`;
   }
 
   /**
@@ -185,22 +200,21 @@ export class Recording {
       return end > (starts.at(-1) as Position);
     };
     if (nodes.length === 0 || !nodes.every(hasExitedPermanently)) return position;
-    const ends = nodes.map((node) => findLastAtMost(node.exits, position) as Position);
-    const lastExitSeconds = this.getSecondsAt(Math.max(...ends));
-    return (
-      Math.min(
-        ...ends.filter((end) => lastExitSeconds - this.getSecondsAt(end) < SHUTDOWN_WINDOW_SECONDS),
-      ) - 1
+    const lastExits = nodes.map((node) => findLastAtMost(node.exits, position) as Position);
+    const endSeconds = this.getSecondsAt(Math.max(...lastExits));
+    const shutdownExits = lastExits.filter(
+      (exit) => endSeconds - this.getSecondsAt(exit) < SHUTDOWN_WINDOW_SECONDS,
     );
+    return Math.min(...shutdownExits) - 1;
   }
 
   /** Returns a node's active actors at a position. The root actor is always included. */
   getActiveActors(node: NodeTrack, position: Position): ActorTrack[] {
-    const start = findLastAtMost(node.starts, position) ?? 0;
+    const nodeStart = findLastAtMost(node.starts, position) ?? 0;
     return node.actors.filter((actor) => {
       if (actor.isRoot) return true;
       const startPosition = findLastAtMost(actor.starts, position);
-      if (startPosition === undefined || startPosition < start) return false;
+      if (startPosition === undefined || startPosition < nodeStart) return false;
       const latest = findLastAtMost(actor.snapshots, position);
       if (latest === undefined || latest < startPosition) return true;
       return (this.at(latest) as SnapshotRecord).snapshot.status === 'active';
@@ -225,7 +239,7 @@ export class Recording {
     const valueCounts = [...this.nodes.values()].map(
       (node) => this.countNodeValues(node, position) ?? 0,
     );
-    return Math.max(countAtMost(this.#newValuePositions, position), ...valueCounts);
+    return Math.max(this.#broadcastValues.countAt(position), ...valueCounts);
   }
 
   /** Returns the messages sent by the transition at a position. */
@@ -294,32 +308,21 @@ export class Recording {
   }
 
   #addSnapshot(record: SnapshotRecord, position: Position): void {
-    if (this.isDated) this.#registerHistoryActor(record, position);
     this.#actors.get(record.sessionId)?.snapshots.push(position);
     const at = this.#toSeconds(record.at);
     const sent = record.sent.map((message) => this.#matcher.sent(message, at));
     if (sent.length > 0) this.#sentByPosition.set(position, sent);
     for (const message of sent) this.#getMessagePositions(message).sent = position;
-    const { type, body } = record.event as { type: string; body?: { message?: unknown } };
-    if (type !== 'broadcast' || countSnapshotValues(record) === null) return;
-    const value = JSON.stringify(body?.message);
-    if (this.#broadcastValues.has(value)) return;
-    this.#broadcastValues.add(value);
-    this.#newValuePositions.push(position);
-  }
-
-  /** Registers an actor at its first snapshot, because actor histories have no creation record. */
-  #registerHistoryActor({ sessionId, node }: SnapshotRecord, position: Position): void {
-    if (this.#actors.has(sessionId)) return;
-    const actor = { sessionId, node, name: node, chart: null, isRoot: true };
-    this.#actors.set(sessionId, { ...actor, starts: [position], snapshots: [] });
-    this.#getOrAddNode(node);
+    this.#broadcastValues.add(record, position);
   }
 
   #getMessagePositions(message: DiagramMessage): MessagePositions {
-    const ends = this.#messageEnds.get(message) ?? { sent: undefined, received: undefined };
-    this.#messageEnds.set(message, ends);
-    return ends;
+    const positions = this.#messagePositions.get(message) ?? {
+      sent: undefined,
+      received: undefined,
+    };
+    this.#messagePositions.set(message, positions);
+    return positions;
   }
 
   #getOrAddNode(id: string): NodeTrack {
@@ -337,12 +340,4 @@ export class Recording {
  */
 function getActorName({ name, sessionId }: ActorRecord): string {
   return name?.replace(/^\d+\./, '') ?? sessionId;
-}
-
-/**
- * Returns the value count that the node's `countKnown` reported, or else the number of values in
- * its view. Returns `null` if the node provides neither.
- */
-function countSnapshotValues({ known, view }: SnapshotRecord): number | null {
-  return known ?? (view?.values ? view.values.length + (view.more ?? 0) : null);
 }

@@ -23,6 +23,8 @@ interface EventsViewProps {
   position: Position;
   /** Whether playback is paused. Event details are shown only while paused. */
   isPaused: boolean;
+  /** Whether the event details start with the whole context expanded. */
+  isContextExpanded?: boolean;
   filters: RecordFilters;
   onFiltersChange: (filters: RecordFilters) => void;
   onSelect: (position: Position) => void;
@@ -36,6 +38,7 @@ export function EventsView(props: EventsViewProps) {
     visiblePositions,
     position,
     isPaused,
+    isContextExpanded,
     filters,
     onFiltersChange,
     onSelect,
@@ -93,6 +96,7 @@ export function EventsView(props: EventsViewProps) {
             <RecordDetail
               recording={recording}
               title={describe(position)}
+              isContextExpanded={isContextExpanded}
               position={position}
               onSelect={onSelect}
             />

@@ -9,6 +9,7 @@ import { TransitionSummary } from '../../shared/statechart/transition-summary.ts
 interface RecordDetailProps extends SentMessagesProps {
   /** A one-sentence description of the record. */
   title: string;
+  isContextExpanded: boolean | undefined;
 }
 
 interface SentMessagesProps {
@@ -18,7 +19,13 @@ interface SentMessagesProps {
 }
 
 /** Shows a record's event, transitions, context changes, and sent messages. */
-export function RecordDetail({ recording, title, position, onSelect }: RecordDetailProps) {
+export function RecordDetail({
+  recording,
+  title,
+  position,
+  isContextExpanded,
+  onSelect,
+}: RecordDetailProps) {
   const record = recording.at(position);
   if (record?.type === 'node.gone') return <pre>{record.failure ?? title}</pre>;
   if (record?.type !== '@xstate.snapshot') return <p class="muted">{title}</p>;
@@ -39,7 +46,7 @@ export function RecordDetail({ recording, title, position, onSelect }: RecordDet
         before={before}
         after={context}
         clock={recording}
-        isExpanded={recording.isDated || undefined}
+        isExpanded={isContextExpanded}
       />
       <SentMessages recording={recording} position={position} onSelect={onSelect} />
       {emitted && (
