@@ -1,7 +1,7 @@
 import { matchesDescriptor } from '../../node/statechart/events.ts';
 import { type Chart, DURATION_UNITS_MS } from '../../node/statechart/chart.ts';
 import { listChartTransitions } from '../inspect/records/event-labels.ts';
-import { ANY_CONTEXT_PATH, type ConsoleRoute } from './use-route.ts';
+import { ANY_CONTEXT_PATH, getListParams, type ConsoleRoute } from './use-route.ts';
 
 /**
  * Returns the event types in `events` for which an active state defines a transition. Guards are
@@ -40,11 +40,8 @@ function pluralizeMachineName(name: string): string {
 }
 
 /** Formats the heading of a filtered actor list, such as `Failed orders in paying`. */
-export function formatActorListTitle(
-  name: string,
-  { state, tag, status, after, ...otherParams }: ConsoleRoute,
-): string {
-  const { id: _, at: __, ...context } = otherParams;
+export function formatActorListTitle(name: string, route: ConsoleRoute): string {
+  const { state, tag, status, after, ...context } = getListParams(route);
   const parts = [
     status && actorStatusLabels[status],
     pluralizeMachineName(name),

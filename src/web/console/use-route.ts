@@ -44,6 +44,16 @@ export function formatRouteLink(route: ConsoleRoute): string {
   return `?${new URLSearchParams(route as Record<string, string>)}`;
 }
 
+/** Returns the parameters that select a page of an actor list: the filters and the cursor. */
+export function getListParams({ id: _id, at: _at, ...params }: ConsoleRoute): ConsoleRoute {
+  return params;
+}
+
+/** Returns only the filters of a route. */
+export function getRouteFilters({ after: _after, ...route }: ConsoleRoute): ConsoleRoute {
+  return getListParams(route);
+}
+
 /** Removes the parameters whose value is empty. */
 function omitEmptyParams(route: ConsoleRoute): ConsoleRoute {
   return Object.fromEntries(Object.entries(route).filter(([, value]) => value !== ''));
@@ -62,7 +72,7 @@ type Navigate = (nextRoute: ConsoleRoute, shouldReplace?: boolean) => void;
  * Returns the current route and a function that changes it. Also intercepts clicks on links that
  * start with `?`, so that they don't reload the page.
  */
-export function useRoute(): [looked: ConsoleRoute, look: Navigate] {
+export function useRoute(): [route: ConsoleRoute, navigate: Navigate] {
   const [route, setRoute] = useState(readRouteFromUrl);
   const navigate: Navigate = (requestedRoute, shouldReplace = false) => {
     const nextRoute = omitEmptyParams(requestedRoute);

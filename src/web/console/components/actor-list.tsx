@@ -1,7 +1,7 @@
 import type { ConsoleData, ConsoleActor } from '../../../service/http/console-data.ts';
 import { formatStateValue } from '../../../node/statechart/state-value.ts';
 import { buildActorUrl, usePolling } from '../data/api.ts';
-import { formatRouteLink, type ConsoleRoute } from '../use-route.ts';
+import { formatRouteLink, getListParams, type ConsoleRoute } from '../use-route.ts';
 import { describeActorTiming } from '../actor-timing.ts';
 import { formatTimeSpan, actorStatusLabels } from '../format.ts';
 
@@ -23,8 +23,8 @@ export interface ActorListResponse {
 
 /** Polls and renders one page of the actors that match the filters, ordered by ID. */
 export function ActorList({ data, title, filters, limit, moreUrl }: ActorListProps) {
-  const { id: _, at: __, ...queryFilters } = filters;
-  const query = new URLSearchParams({ ...queryFilters, with: 'excerpt', limit: String(limit) });
+  const listParams = getListParams(filters);
+  const query = new URLSearchParams({ ...listParams, with: 'excerpt', limit: String(limit) });
   const [latest] = usePolling<ActorListResponse>(`${buildActorUrl(data.name)}?${query}`);
   const { actors, next } = latest?.value ?? {};
   const reasons = new Set(actors?.map(({ waits }) => waits));

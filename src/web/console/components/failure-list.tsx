@@ -5,7 +5,7 @@ import type { ConsoleActor, ConsoleData } from '../../../service/http/console-da
 import { type ActorListResponse, ActorRows } from './actor-list.tsx';
 import { type FailureGroup, groupFailures } from '../data/group-failures.ts';
 import { buildActorUrl, fetchServiceJson, type PollResult, usePolling } from '../data/api.ts';
-import { formatRouteLink, type ConsoleRoute } from '../use-route.ts';
+import { formatRouteLink, getRouteFilters, type ConsoleRoute } from '../use-route.ts';
 import type { BulkRetry, BulkRetryController } from '../data/use-bulk-retry.ts';
 import { formatActorCount, formatTimeSpan, formatActorListTitle } from '../format.ts';
 
@@ -40,7 +40,7 @@ export function useFailedActors(
   filters: ConsoleRoute | undefined,
   { last, isRetried }: BulkRetryController,
 ): FailedActors {
-  const { id: _, at: __, after: ___, ...criteria } = filters ?? {};
+  const criteria = getRouteFilters(filters ?? {});
   const query = new URLSearchParams({ ...criteria, status: 'error', with: 'excerpt' });
   const [latest, refresh] = usePolling(filters && `${buildActorUrl(name)}?${query}`, fetchAllPages);
   useEffect(refresh, [last?.isRunning]);

@@ -13,7 +13,12 @@ import { ActorList, StatusBadge } from '../components/actor-list.tsx';
 import { UndeliveredEventList } from '../components/deliveries.tsx';
 import { FailureList, useFailedActors } from '../components/failure-list.tsx';
 import { buildActorUrl, fetchServiceJson, postServiceRequest, usePolling } from '../data/api.ts';
-import { ANY_CONTEXT_PATH, formatRouteLink, type ConsoleRoute } from '../use-route.ts';
+import {
+  ANY_CONTEXT_PATH,
+  formatRouteLink,
+  getRouteFilters,
+  type ConsoleRoute,
+} from '../use-route.ts';
 import type { BulkRetryController } from '../data/use-bulk-retry.ts';
 import { formatActorCount, formatActorListTitle } from '../format.ts';
 
@@ -28,6 +33,9 @@ const ATTENTION_REASONS = {
   waiting: 'waiting: cannot continue on this version of the machine',
 };
 
+/** The number of actors with each status. */
+type StatusCounts = Record<string, number>;
+
 interface ActorOverviewProps {
   data: ConsoleData;
   route: ConsoleRoute;
@@ -40,17 +48,11 @@ interface ActorOverviewProps {
  * actors.
  */
 export function ActorOverview({ data, route, onNavigate, retrying }: ActorOverviewProps) {
-  const { name, layout } = data;
+  const { name } = data;
   const [latest] = usePolling<ActorCounts>(`${buildActorUrl(name)}?count=state`);
   const { states = {}, statuses = {}, stuck = 0 }: Partial<ActorCounts> = latest?.value ?? {};
-  const { id: _, at: __, after: ___, ...filters } = route;
-  const { state: selectedState, status, [ANY_CONTEXT_PATH]: text } = route;
+  const { status, [ANY_CONTEXT_PATH]: searchText } = route;
   const isFiltered = Object.keys(route).length > 0;
-  /**
-   * Returns whether no filter other than `filter` is set. The server's counts cover all actors, so
-   * they would be misleading next to a filtered list.
-   */
-  const hasNoFilterExcept = (filter: string) => Object.keys(filters).every((key) => key === filter);
   const showsFailures = !isFiltered || status === 'error';
   const failures = useFailedActors(name, showsFailures ? route : undefined, retrying);
   const [undelivered, refreshUndelivered] = usePolling(
@@ -58,28 +60,13 @@ export function ActorOverview({ data, route, onNavigate, retrying }: ActorOvervi
     (type) =>
       postServiceRequest<{ events: UndeliveredEvent[] }>(type, { limit: CONSOLE_PAGE_SIZE }),
   );
-  const counts: Record<string, number> = { ...statuses, stuck };
+  const counts: StatusCounts = { ...statuses, stuck };
   // The counts and the failure list are polled separately. Use the list's length so that the two
   // numbers agree.
   if (!isFiltered && failures.actors && !failures.hasMore) counts['error'] = failures.actors.length;
-  const hasOtherProblems =
-    !isFiltered &&
-    (Object.keys(ATTENTION_REASONS).some((key) => (counts[key] ?? 0) > 0) ||
-      (undelivered?.value?.events ?? []).some(({ problem }) => problem !== undefined));
-  const formattedCounts = Object.entries(states).map(([path, count]) => [
-    path,
-    count.toLocaleString('en'),
-  ]);
-  const notes: ChartNotes = Object.fromEntries(formattedCounts);
-  /**
-   * Returns the route that filters by a state, or that clears the filter if the state is already
-   * selected.
-   */
-  const getStateToggleRoute = (state: string): ConsoleRoute => {
-    return { ...filters, state: state === selectedState ? '' : state };
-  };
-  const drawnPaths = new Set(layout?.states.map(({ state }) => state.path));
-  const undrawnStates = sortStateCounts(data, states).filter(([path]) => !drawnPaths.has(path));
+  const hasBlockedActors = Object.keys(ATTENTION_REASONS).some((key) => counts[key]);
+  const undeliveredEvents = undelivered?.value?.events ?? [];
+  const hasFailedDeliveries = undeliveredEvents.some(({ problem }) => problem !== undefined);
   return (
     <>
       <h1 class="visually-hidden">{name}</h1>
@@ -88,68 +75,125 @@ export function ActorOverview({ data, route, onNavigate, retrying }: ActorOvervi
           {latest.problem}
         </p>
       )}
-      {hasNoFilterExcept('status') && (
-        <nav class="buttons statuses" aria-label="Actors that need attention">
-          {['error', ...Object.keys(ATTENTION_REASONS)].map((attentionStatus) => {
-            const count = counts[attentionStatus] ?? 0;
-            if (count === 0) return null;
-            return (
-              <a
-                key={attentionStatus}
-                href={formatRouteLink({ status: attentionStatus })}
-                aria-current={attentionStatus === status}
-              >
-                <StatusBadge status={attentionStatus} count={count} />
-              </a>
-            );
-          })}
-        </nav>
-      )}
-      {text !== undefined && <MatchingIdLink key={text} data={data} id={text} />}
+      {hasNoFilterExcept(route, 'status') && <AttentionSummary counts={counts} selected={status} />}
+      {searchText !== undefined && <MatchingIdLink key={searchText} data={data} id={searchText} />}
       {showsFailures && (
         <FailureList
           key={formatRouteLink(route)}
           data={data}
-          filters={filters}
+          filters={getRouteFilters(route)}
           failures={failures}
           retrying={retrying}
-          hasOtherProblems={hasOtherProblems}
+          hasOtherProblems={!isFiltered && (hasBlockedActors || hasFailedDeliveries)}
         />
       )}
-      {!isFiltered &&
-        Object.entries(ATTENTION_REASONS).map(([attentionStatus, reason]) => {
-          const count = counts[attentionStatus] ?? 0;
-          if (count === 0) return null;
-          return (
-            <ActorList
-              key={attentionStatus}
-              data={data}
-              title={`${formatActorCount(count, name)} ${reason}`}
-              filters={{ status: attentionStatus }}
-              limit={PREVIEW_SIZE}
-              moreUrl={formatRouteLink({ status: attentionStatus })}
-            />
-          );
-        })}
+      {!isFiltered && <BlockedActorLists data={data} counts={counts} />}
       {!isFiltered && undelivered?.value && (
         <UndeliveredEventList
           data={data}
-          events={undelivered.value.events}
+          events={undeliveredEvents}
           now={undelivered.at}
           onDone={refreshUndelivered}
         />
       )}
+      <StateCounts data={data} states={states} route={route} onNavigate={onNavigate} />
+      {status !== 'error' && (
+        <ActorList
+          data={data}
+          title={formatActorListTitle(name, route)}
+          filters={route}
+          limit={CONSOLE_PAGE_SIZE}
+        />
+      )}
+    </>
+  );
+}
+
+/**
+ * Returns whether no filter other than `filter` is set. The server's counts cover all actors, so
+ * they would be misleading next to a filtered list.
+ */
+function hasNoFilterExcept(route: ConsoleRoute, filter: keyof ConsoleRoute): boolean {
+  return Object.keys(getRouteFilters(route)).every((key) => key === filter);
+}
+
+/** Links to the failed, stuck, and waiting actors, with the number of each. */
+function AttentionSummary({
+  counts,
+  selected,
+}: {
+  counts: StatusCounts;
+  selected: string | undefined;
+}) {
+  return (
+    <nav class="buttons statuses" aria-label="Actors that need attention">
+      {['error', ...Object.keys(ATTENTION_REASONS)].map((status) => {
+        const count = counts[status];
+        if (!count) return null;
+        return (
+          <a key={status} href={formatRouteLink({ status })} aria-current={status === selected}>
+            <StatusBadge status={status} count={count} />
+          </a>
+        );
+      })}
+    </nav>
+  );
+}
+
+/** Lists the first few stuck and waiting actors. */
+function BlockedActorLists({ data, counts }: { data: ConsoleData; counts: StatusCounts }) {
+  return (
+    <>
+      {Object.entries(ATTENTION_REASONS).map(([status, reason]) => {
+        const count = counts[status];
+        if (!count) return null;
+        return (
+          <ActorList
+            key={status}
+            data={data}
+            title={`${formatActorCount(count, data.name)} ${reason}`}
+            filters={{ status }}
+            limit={PREVIEW_SIZE}
+            moreUrl={formatRouteLink({ status })}
+          />
+        );
+      })}
+    </>
+  );
+}
+
+interface StateCountsProps extends Omit<ActorOverviewProps, 'retrying'> {
+  states: ActorCounts['states'];
+}
+
+/** Shows the number of actors in each state: on the statechart if possible, or else as a link. */
+function StateCounts({ data, states, route, onNavigate }: StateCountsProps) {
+  const { name, layout } = data;
+  const selectedState = route.state;
+  const showsCounts = hasNoFilterExcept(route, 'state');
+  const notes: ChartNotes = Object.fromEntries(
+    Object.entries(states).map(([path, count]) => [path, count.toLocaleString('en')]),
+  );
+  /** Returns the route that filters by a state, or clears the filter if the state is selected. */
+  const getStateToggleRoute = (state: string): ConsoleRoute => ({
+    ...getRouteFilters(route),
+    state: state === selectedState ? '' : state,
+  });
+  const drawnPaths = new Set(layout?.states.map(({ state }) => state.path));
+  const undrawnStates = sortStateCounts(data, states).filter(([path]) => !drawnPaths.has(path));
+  return (
+    <>
       {layout && (
         <StatechartViewer
-          title={`Statechart of ${name}${hasNoFilterExcept('state') ? ', with the number of actors in each state' : ''}`}
+          title={`Statechart of ${name}${showsCounts ? ', with the number of actors in each state' : ''}`}
           layout={layout}
           active={new Set(selectedState === undefined ? [] : [selectedState])}
           taken={[]}
-          notes={hasNoFilterExcept('state') ? notes : {}}
+          notes={showsCounts ? notes : {}}
           onSelectState={(state) => onNavigate(getStateToggleRoute(state))}
         />
       )}
-      {hasNoFilterExcept('state') && undrawnStates.length > 0 && (
+      {showsCounts && undrawnStates.length > 0 && (
         <nav class="buttons counts" aria-label="States">
           {undrawnStates.map(([path, count]) => (
             <a
@@ -161,14 +205,6 @@ export function ActorOverview({ data, route, onNavigate, retrying }: ActorOvervi
             </a>
           ))}
         </nav>
-      )}
-      {status !== 'error' && (
-        <ActorList
-          data={data}
-          title={formatActorListTitle(name, route)}
-          filters={route}
-          limit={CONSOLE_PAGE_SIZE}
-        />
       )}
     </>
   );
