@@ -36,38 +36,65 @@ export function groupFailures(
   pinnedGroups: readonly FailureGroup[] = [],
 ): FailureGroup[] {
   const actors = failed.toSorted((a, b) => (b.changedAt ?? '').localeCompare(a.changedAt ?? ''));
-  const actorsByError = groupBy(actors, ({ error = '' }) => error);
   const pinnedPatterns = new Set(pinnedGroups.map(({ pattern }) => pattern));
+  const groups = buildGroups(actors, choosePatterns(actors, pinnedPatterns));
+  const groupsByPattern = new Map(groups.map((group) => [group.pattern, group]));
+  return [
+    ...pinnedGroups.map(
+      (group) => groupsByPattern.get(group.pattern) ?? { ...group, isCleared: true },
+    ),
+    ...groups.filter(({ pattern }) => !pinnedPatterns.has(pattern)),
+  ];
+}
+
+/** One exact error message, and the actors that failed with it. */
+interface Variant {
+  error: string;
+  actors: readonly ConsoleActor[];
+}
+
+const getError = ({ error = '' }: ConsoleActor) => error;
+
+/**
+ * Maps each error message to the pattern of its group. A narrow pattern masks only IDs, and a broad
+ * pattern also masks context values. A pinned pattern takes precedence.
+ */
+function choosePatterns(
+  failed: readonly ConsoleActor[],
+  pinnedPatterns: ReadonlySet<string>,
+): Map<string, string> {
+  const variants = Array.from(groupBy(failed, getError), ([error, actors]) => ({ error, actors }));
+  const variantsByPattern = groupBy(variants, ({ error, actors }) =>
+    maskActorValues(error, actors),
+  );
   const patterns = new Map<string, string>();
-  for (const [maskedError, variants] of groupBy([...actorsByError], ([text, sameErrorActors]) =>
-    maskActorValues(text, sameErrorActors),
-  )) {
-    const count = variants.reduce((sum, [, sameErrorActors]) => sum + sameErrorActors.length, 0);
-    const shouldMerge =
-      variants.length > MAX_SEPARATE_VARIANTS ||
-      (variants.length > 2 && count <= MAX_ACTORS_PER_MERGED_VARIANT * variants.length);
-    for (const [text, sameErrorActors] of variants) {
-      const errorWithoutIds = maskIds(text);
-      const staysSeparate =
-        pinnedPatterns.has(errorWithoutIds) ||
-        (!pinnedPatterns.has(maskedError) && !shouldMerge && sameErrorActors.length > 1);
-      patterns.set(text, staysSeparate ? errorWithoutIds : maskedError);
+  for (const [broadPattern, similarVariants] of variantsByPattern) {
+    const isMerged = pinnedPatterns.has(broadPattern) || shouldMerge(similarVariants);
+    for (const { error, actors } of similarVariants) {
+      const narrowPattern = maskIds(error);
+      const staysSeparate = pinnedPatterns.has(narrowPattern) || (!isMerged && actors.length > 1);
+      patterns.set(error, staysSeparate ? narrowPattern : broadPattern);
     }
   }
-  const groups = groupBy(actors, ({ error = '' }) => patterns.get(error) ?? error);
-  const currentGroups = Array.from(groups, ([pattern, groupActors]) => {
-    const { error = '' } = groupActors[0] as ConsoleActor;
-    const isSame = actorsByError.get(error)?.length === groupActors.length;
-    return { pattern, error: isSame ? error : pattern, actors: groupActors };
+  return patterns;
+}
+
+function shouldMerge(variants: readonly Variant[]): boolean {
+  if (variants.length > MAX_SEPARATE_VARIANTS) return true;
+  const actorCount = variants.reduce((sum, { actors }) => sum + actors.length, 0);
+  return variants.length > 2 && actorCount <= MAX_ACTORS_PER_MERGED_VARIANT * variants.length;
+}
+
+function buildGroups(
+  failed: readonly ConsoleActor[],
+  patternsByError: ReadonlyMap<string, string>,
+): FailureGroup[] {
+  const actorsByPattern = groupBy(failed, ({ error = '' }) => patternsByError.get(error) ?? error);
+  return Array.from(actorsByPattern, ([pattern, actors]) => {
+    const firstError = getError(actors[0] as ConsoleActor);
+    const isShared = actors.every((actor) => getError(actor) === firstError);
+    return { pattern, error: isShared ? firstError : pattern, actors };
   });
-  const groupsByPattern = new Map(currentGroups.map((group) => [group.pattern, group]));
-  const updatedPinnedGroups = pinnedGroups.map(
-    (group): FailureGroup => groupsByPattern.get(group.pattern) ?? { ...group, isCleared: true },
-  );
-  return [
-    ...updatedPinnedGroups,
-    ...currentGroups.filter(({ pattern }) => !pinnedPatterns.has(pattern)),
-  ];
 }
 
 /**
@@ -77,6 +104,8 @@ export function groupFailures(
 const ID_PATTERN = /\b(?=[\da-f-]*\d)[\da-f]{8}[\da-f-]*\b|\d{5,}/gi;
 
 const maskIds = (text: string) => text.replace(ID_PATTERN, '…');
+
+const escapeRegExp = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, String.raw`\$&`);
 
 /**
  * Masks IDs in an error message, and also the values that the first and last of `actors` share,
@@ -88,9 +117,7 @@ function maskActorValues(text: string, actors: readonly ConsoleActor[]): string 
   );
   const sharedValues = [...(first ?? [])].filter((value) => last?.has(value));
   if (sharedValues.length === 0) return maskIds(text);
-  const pattern = sharedValues
-    .map((value) => value.replace(/[\\^$.*+?()[\]{}|]/g, String.raw`\$&`))
-    .join('|');
+  const pattern = sharedValues.map(escapeRegExp).join('|');
   return maskIds(text).replace(new RegExp(`(?<!\\w)(?:${pattern})(?!\\w)`, 'g'), '…');
 }
 
