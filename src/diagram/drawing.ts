@@ -9,8 +9,9 @@ const ARROWHEAD =
 /**
  * Renders a chart layout as unstyled SVG elements, without the enclosing `<svg>`.
  *
- * Each state has a `data-state` attribute with its path. Each transition has `data-source`,
- * `data-target`, and `data-trigger` attributes. Pages use these attributes for highlighting.
+ * Pages find a state by its `data-state` attribute, which holds its path, and a transition through
+ * `listEdgesInDrawingOrder`. The `data-source`, `data-target`, and `data-trigger` attributes
+ * describe a transition, but aren't unique.
  *
  * @param background SVG elements to draw behind the chart.
  */
@@ -32,6 +33,11 @@ export function drawChart(
     ),
     ...edges.map(drawLabel),
   ].join('\n');
+}
+
+/** Returns the edge of each `.edge` element that `drawChart` renders: the arrows, then the labels. */
+export function listEdgesInDrawingOrder({ edges }: ChartLayout): PlacedEdge[] {
+  return [...edges, ...edges.filter(({ label }) => label.lines.length > 0)];
 }
 
 function drawState({ state, lines, isRegion, ...box }: PlacedState): string {

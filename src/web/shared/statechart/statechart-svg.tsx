@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { drawChart } from '../../../diagram/drawing.ts';
+import { drawChart, listEdgesInDrawingOrder } from '../../../diagram/drawing.ts';
 import type { ChartLayout, PlacedEdge } from '../../../diagram/layout.ts';
 import type { TakenTransition } from '../../../node/statechart/taken-transition.ts';
 import type { Size } from '../use-size.ts';
@@ -39,12 +39,14 @@ export function StatechartSvg({
   isSelectable,
 }: StatechartSvgProps) {
   const drawing = useRef<SVGGElement>(null);
-  // The SVG file exporter generates the markup once per layout. Later updates only toggle classes.
+  // The markup is generated once per layout. Later updates only toggle classes.
   const html = useMemo(() => drawChart(layout), [layout]);
   const hasSize = size.width > 0 && size.height > 0;
   useLayoutEffect(() => {
-    if (drawing.current)
-      applyHighlights(drawing.current, layout, active, { taken, passed: earlier });
+    if (!drawing.current) return;
+    highlightStates(drawing.current, active);
+    highlightEdges(drawing.current, layout, 'taken', taken);
+    highlightEdges(drawing.current, layout, 'passed', earlier);
   }, [layout, hasSize, [...active].join(' '), taken, earlier.length]);
   useLayoutEffect(() => {
     if (drawing.current && isSelectable) makeStatesFocusable(drawing.current);
@@ -74,26 +76,24 @@ function makeStatesFocusable(drawing: SVGGElement): void {
   }
 }
 
-/** Sets the CSS classes that highlight active states and taken transitions. */
-function applyHighlights(
-  drawing: SVGGElement,
-  { edges }: ChartLayout,
-  active: ReadonlySet<string>,
-  /** Maps a CSS class to the transitions whose edges get that class. */
-  transitionsByClass: Record<string, readonly TakenTransition[]>,
-): void {
+function highlightStates(drawing: SVGGElement, active: ReadonlySet<string>): void {
   for (const state of drawing.querySelectorAll<SVGGElement>('.state')) {
     state.classList.toggle('active', active.has(state.dataset.state ?? ''));
   }
-  // The SVG has an `.edge` element for every arrow, followed by one for every nonempty label.
-  const edgesInDomOrder = [...edges, ...edges.filter(({ label }) => label.lines.length > 0)];
-  for (const [index, edge] of drawing.querySelectorAll('.edge').entries()) {
-    const placed = edgesInDomOrder[index] as PlacedEdge;
-    for (const [className, transitions] of Object.entries(transitionsByClass))
-      edge.classList.toggle(
-        className,
-        transitions.some((transition) => matchesEdge(transition, placed)),
-      );
+}
+
+/** Sets a CSS class on the edges of the given transitions, and removes it from the others. */
+function highlightEdges(
+  drawing: SVGGElement,
+  layout: ChartLayout,
+  className: string,
+  transitions: readonly TakenTransition[],
+): void {
+  const edges = listEdgesInDrawingOrder(layout);
+  for (const [index, element] of drawing.querySelectorAll('.edge').entries()) {
+    const edge = edges[index] as PlacedEdge;
+    const isHighlighted = transitions.some((transition) => matchesEdge(transition, edge));
+    element.classList.toggle(className, isHighlighted);
   }
 }
 
