@@ -16,7 +16,7 @@ it.each([
   ['in a grid where every node sends to every other node', rows, ids],
 ])('messages do not cover any of 25 nodes %s', (_, links, senders) => {
   const size = { width: 1011, height: 610 };
-  const layout = layOutRing(size, ids, false, links);
+  const layout = layOutRing(size, ids, { links });
   const freeSpace = new SpaceAllocator(size);
   placeCaptions(
     ids.map((id) => ({ id, isRunning: true })),

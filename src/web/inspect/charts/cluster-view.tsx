@@ -58,7 +58,7 @@ export function ClusterView({
   const logs = useMemo(() => layOutLogs(nodeViews, size), [size, ...nodeViews]);
   const height = size.height - (logs?.height ?? 0);
   const layout = useMemo(
-    () => layOutRing({ ...size, height }, ids, false, [], !logs),
+    () => layOutRing({ ...size, height }, ids, { hasValues: !logs }),
     [size, height, ids.join(' ')],
   );
   const partitionedLinks = recording.getPartitionedLinks(displayPosition);

@@ -35,45 +35,76 @@ const MAX_NODES_WITH_CAPTIONS = 9;
 const MIN_FONT_SIZE = 11;
 const MAX_FONT_SIZE = 44;
 
+/** The font size is chosen so that the diagram is at least this large, in ems. */
+const DIAGRAM_SIZE = { width: 52, height: 25, heightWithValues: 32 };
+/** Distance from the diagram's edges to the centers of the outermost nodes, in ems. */
+const MARGINS = {
+  withValues: { x: 6, y: 7.2 },
+  withCaptions: { x: 6, y: 5.7 },
+  withoutCaptions: { x: 4.5, y: 3 }, // leaves space for a leader's crown
+};
+/** How much `isLarge` enlarges the font. A small cluster has room for more. */
+const ZOOM = 1.25;
+const SMALL_CLUSTER_ZOOM = 1.5;
+const MAX_SMALL_CLUSTER_NODES = 3;
+/** Maximum radius of a node, as a fraction of the distance between neighbors on the ring. */
+const MAX_RADIUS_FRACTION = 0.3;
+/** Distance of a message's path from the straight line between its nodes, in ems. */
+const MESSAGE_PATH_OFFSET = 0.7;
+
+interface RingOptions {
+  /** Whether to enlarge the nodes and text. */
+  isLarge?: boolean;
+  /** The topology. Each link is two node IDs separated by a space. */
+  links?: readonly string[] | undefined;
+  /** Whether to leave space for a row of value boxes in each caption. */
+  hasValues?: boolean;
+}
+
 /**
  * Arranges nodes in a ring that fills the diagram, with the first node at the top. A large cluster
  * with a grid topology is arranged as a grid instead.
- *
- * @param isLarge Whether to enlarge the nodes and text.
- * @param links The topology. Each link is two node IDs separated by a space.
- * @param hasValues Whether to leave space for a row of value boxes in each caption.
  */
 export function layOutRing(
   size: Size,
   ids: readonly EndpointId[],
-  isLarge: boolean,
-  links: readonly string[] = [],
-  hasValues = true,
+  { isLarge = false, links = [], hasValues = true }: RingOptions = {},
 ): ClusterLayout {
-  if (ids.length > MAX_NODES_WITH_CAPTIONS && isGrid(ids, links)) return layOutGrid(size, ids);
-  const { width, height } = size;
-  const [lines, edge] = hasValues ? [32, 7.2] : [25, 5.7];
-  const fittedFontSize =
-    Math.min(width / 52, height / lines) * (isLarge ? (ids.length > 3 ? 1.25 : 1.5) : 1);
-  const fontSize = Math.max(MIN_FONT_SIZE, Math.min(fittedFontSize, MAX_FONT_SIZE));
   const hasCaptions = ids.length <= MAX_NODES_WITH_CAPTIONS;
-  // Even without captions, the margin needs space for a leader's crown.
-  const [edgeX, edgeY] = hasCaptions
-    ? [6 * fontSize, edge * fontSize]
-    : [4.5 * fontSize, 3 * fontSize];
-  const spacing = (Math.PI * (width + height - 2 * (edgeX + edgeY))) / 2 / ids.length;
-  const radius = Math.max(MIN_FONT_SIZE, Math.min(NODE_RADIUS * fontSize, 0.3 * spacing));
+  if (!hasCaptions && isGrid(ids, links)) return layOutGrid(size, ids);
+  const { width, height } = size;
+  const fontSize = fitFontSize(size, ids.length, { isLarge, hasValues });
+  const captionMargin = hasValues ? MARGINS.withValues : MARGINS.withCaptions;
+  const margin = hasCaptions ? captionMargin : MARGINS.withoutCaptions;
+  const [marginX, marginY] = [margin.x * fontSize, margin.y * fontSize];
+
+  const circumference = (Math.PI * (width + height - 2 * (marginX + marginY))) / 2;
+  const maxRadius = MAX_RADIUS_FRACTION * (circumference / ids.length);
+  const radius = Math.max(MIN_FONT_SIZE, Math.min(NODE_RADIUS * fontSize, maxRadius));
   const unit = Math.max(MIN_FONT_SIZE, radius / NODE_RADIUS);
+
   // Two nodes go side by side.
   const startAngle = ids.length === 2 && width > height ? Math.PI : -Math.PI / 2;
   const angles = hasCaptions
     ? ids.map((_, index) => (2 * Math.PI * index) / ids.length + startAngle)
-    : getEvenlySpacedAngles(ids.length, width - 2 * edgeX, height - 2 * edgeY);
-  const xs = scaleToRange(angles.map(Math.cos), edgeX, width - edgeX);
-  const ys = scaleToRange(angles.map(Math.sin), edgeY, height - edgeY);
+    : getEvenlySpacedAngles(ids.length, width - 2 * marginX, height - 2 * marginY);
+  const xs = scaleToRange(angles.map(Math.cos), marginX, width - marginX);
+  const ys = scaleToRange(angles.map(Math.sin), marginY, height - marginY);
   const nodes = new Map(ids.map((id, index) => [id, { x: xs[index], y: ys[index] } as Point]));
   const middle = ids.length > 1 ? height / 2 : 0;
   return { width, height, unit, radius, nodes, hasRoom: hasCaptions, middle };
+}
+
+/** Returns the font size of a ring, in pixels. */
+function fitFontSize(
+  { width, height }: Size,
+  nodeCount: number,
+  { isLarge, hasValues }: RingOptions,
+): number {
+  const heightInEms = hasValues ? DIAGRAM_SIZE.heightWithValues : DIAGRAM_SIZE.height;
+  let fontSize = Math.min(width / DIAGRAM_SIZE.width, height / heightInEms);
+  if (isLarge) fontSize *= nodeCount > MAX_SMALL_CLUSTER_NODES ? ZOOM : SMALL_CLUSTER_ZOOM;
+  return Math.max(MIN_FONT_SIZE, Math.min(fontSize, MAX_FONT_SIZE));
 }
 
 /** Number of segments used to approximate the circumference of an ellipse. */
@@ -161,7 +192,7 @@ export function getPointOnMessagePath(
   const to = nodes.get(dest) as Point;
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy) || 1;
-  const offset = progress === 0 || progress === 1 ? 0 : 0.7 * unit;
+  const offset = progress === 0 || progress === 1 ? 0 : MESSAGE_PATH_OFFSET * unit;
   if (src === dest && offset > 0) return { x: from.x + radius + unit, y: from.y }; // message to self
   return {
     x: from.x + progress * dx - (offset * dy) / length,

@@ -11,7 +11,7 @@ function countRows(count: number, name: 'grid' | 'total' | 'line') {
   const links = Object.entries(buildTopology(name, ids)).flatMap(([id, others]) =>
     others.map((other) => getLinkKey(id, other)),
   );
-  const { nodes } = layOutRing(size, ids, false, links);
+  const { nodes } = layOutRing(size, ids, { links });
   return new Set([...nodes.values()].map(({ y }) => Math.round(y))).size;
 }
 
@@ -32,7 +32,7 @@ describe('layOutRing', () => {
     [390, 560],
   ])('keeps 25 nodes from overlapping on a stage of %i x %i pixels', (width, height) => {
     const ids = Array.from({ length: 25 }, (_, index) => `n${index}`);
-    const { nodes, radius } = layOutRing({ width, height }, ids, false);
+    const { nodes, radius } = layOutRing({ width, height }, ids);
     const positions = [...nodes.values()];
     const gaps = positions.map(({ x, y }, index) => {
       const next = positions.at(index - 1)!;
@@ -43,7 +43,7 @@ describe('layOutRing', () => {
 
   it.each([5, 10, 13, 25])('leaves room for a crown on each of %i nodes', (count) => {
     const ids = Array.from({ length: count }, (_, index) => `n${index}`);
-    const layout = layOutRing(size, ids, true);
+    const layout = layOutRing(size, ids, { isLarge: true });
     const crowns = [...layout.nodes.values()].map((position) => getCrownPosition(position, layout));
     expect(Math.min(...crowns.flatMap(({ x, y }) => [x, y]))).toBeGreaterThan(layout.unit);
   });
