@@ -1,5 +1,6 @@
 import { defineNode, type Json, type NodeDefinition, type RpcError, Type } from 'maelstate';
 import { fast } from 'maelstate/fast';
+import { MAX_TIMER_DELAY_MS } from '../../node/wire/timer-limit.ts';
 import { createGossipMigrations } from './migrations.ts';
 import type { CommandOf, Reply, Requests } from '../raft/service.ts';
 import { createGossipMachine, type GossipContext } from './gossip.ts';
@@ -10,7 +11,7 @@ import type { ReplicatedValue } from './replicated-values.ts';
 const staleness = Type.Number({
   title: 'ms',
   exclusiveMinimum: 0,
-  maximum: 2 ** 31 - 1, // The longest delay that `setTimeout` supports.
+  maximum: MAX_TIMER_DELAY_MS,
   default: 600,
   description: 'target maximum time for a change to reach every node',
 });

@@ -1,12 +1,12 @@
 import { bindErrorBoundary } from '../../../node/runtime/error-boundary.ts';
+import { MAX_TIMER_DELAY_MS } from '../../../node/wire/timer-limit.ts';
 import { patchFunction, patchForNodeCode } from './patch-function.ts';
 import { getCurrentSandbox, type Sandbox } from './sandbox.ts';
 
 type Callback = (...args: unknown[]) => void;
 
-/** The range of timer delays that Node.js supports. A delay outside this range becomes 1 ms. */
+/** The shortest delay of a Node.js timer. It replaces a delay that is too short or too long. */
 const MIN_DELAY_MS = 1;
-const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
  * Simulated timers that were coerced to a numeric ID. As in Node.js, `clearTimeout` accepts that
@@ -134,5 +134,5 @@ export function replaceAbortTimeout(): void {
 
 function normalizeDelay(delayMs: unknown): number {
   const ms = Number(delayMs);
-  return ms >= MIN_DELAY_MS && ms <= MAX_DELAY_MS ? Math.trunc(ms) : MIN_DELAY_MS;
+  return ms >= MIN_DELAY_MS && ms <= MAX_TIMER_DELAY_MS ? Math.trunc(ms) : MIN_DELAY_MS;
 }
