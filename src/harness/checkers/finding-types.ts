@@ -121,6 +121,10 @@ export const FINDING_TYPES = {
   stopped: {},
   'unknown request': { provesCause: true },
   unserved: { label: 'no reply', isDelay: true },
+
+  // Reported at the end of a scenario.
+  deadlock: {},
+  'endless wait': {},
 } satisfies Record<string, FindingTraits>;
 
 export type FindingType = keyof typeof FINDING_TYPES;

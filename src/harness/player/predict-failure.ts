@@ -1,3 +1,4 @@
+import { getFindingTraits, hasType } from '../checkers/finding-types.ts';
 import { stringifyExact } from '../../node/wire/exact-json.ts';
 import { groupBy } from '../utils/group-by.ts';
 import type { Finding } from '../checkers/finding.ts';
@@ -42,11 +43,11 @@ export function* predictFailure(
 function describePrediction({ findings, asked, isIntermittent }: ScenarioEnding): string {
   const clauses = findings.flatMap((finding) => {
     const { type, name, problem, sentence = problem, evidence } = finding;
-    if ((type === 'lost' || type === 'hidden') && !isIntermittent)
+    if (getFindingTraits(type).isMissingValue && !isIntermittent)
       return describeMissingValues(finding, asked);
-    if (type === 'stopped')
+    if (hasType(finding, 'stopped'))
       return `${formatWordList(evidence.map(({ value }) => String(value)))} will stop. ${summarizeFinding(finding)}`;
-    return type === 'deadlock'
+    return hasType(finding, 'deadlock')
       ? `the run will end in a ${name}`
       : `the run will fail: ${sentence.replace(/\.$/, '')}`;
   });

@@ -4,6 +4,7 @@ import {
   enableAsyncSandboxes,
   hasNodeMicrotasks,
 } from '../cluster/sandbox/async-sandbox.ts';
+import { hasType } from '../checkers/finding-types.ts';
 import { MissingTargetError } from '../stepper/base-stepper.ts';
 import { withNewClients } from '../stepper/step.ts';
 import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
@@ -48,7 +49,8 @@ export function checkScenario(
     const ending = yield* completeScenario(subject, choices);
     const { findings, replyFindings } = ending;
     const isExcused =
-      findings[0]?.type === 'endless wait' &&
+      findings[0] &&
+      hasType(findings[0], 'endless wait') &&
       canSettle?.(choices) &&
       (yield* waitsWithNewClients(subject, choices));
     const all = [...violations, ...(isExcused ? replyFindings : findings)];

@@ -1,3 +1,4 @@
+import type { FindingType } from '../checkers/finding-types.ts';
 import type { ClientNodeNames } from '../checkers/checker.ts';
 import { type Finding, Suspicion } from '../checkers/finding.ts';
 import type { HistoryEvent } from '../history/history.ts';
@@ -123,7 +124,7 @@ function findStall(
   return createNamedFinding('endless wait', 'A client or node waits forever.', name);
 }
 
-function createNamedFinding(type: string, problem: string, name: string): Finding {
+function createNamedFinding(type: FindingType, problem: string, name: string): Finding {
   const finding = new Suspicion(type, problem);
   finding.add({});
   return { ...finding, name };

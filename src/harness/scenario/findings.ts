@@ -1,3 +1,4 @@
+import { hasType } from '../checkers/finding-types.ts';
 import { getSentences } from '../checkers/printable-result.ts';
 import { type ClientNodeNames, formatValueList, unnamedNodes } from '../checkers/checker.ts';
 import { FinalReadTracker } from '../checkers/final-read-tracker.ts';
@@ -79,7 +80,7 @@ export const appendHint = (text: string, hint: string | undefined) =>
 export function summarizeFinding(finding: Finding): string {
   const { type, name, problem, sentence, evidence, count } = finding;
   const { why } = getSentences(evidence[0] ?? {});
-  const ownText = name ?? (type === 'stopped' ? why[0] : undefined);
+  const ownText = name ?? (hasType(finding, 'stopped') ? why[0] : undefined);
   if (ownText !== undefined) return ownText;
   const values = evidence.map(({ value }) => value).filter((value) => value !== undefined);
   const details = !sentence && values.length > 0 ? `: ${formatValueList(values, count)}` : '';

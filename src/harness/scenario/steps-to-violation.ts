@@ -1,3 +1,4 @@
+import { hasType } from '../checkers/finding-types.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
 import type { Turns } from '../stepper/turns.ts';
 import { completeScenario } from './fault-free-run.ts';
@@ -47,7 +48,7 @@ export function* findStepsToViolation(
 function summarizeViolations({ findings, wait }: ScenarioEnding): string {
   return findings
     .map((finding) =>
-      finding.type === 'endless wait' ? wait?.description : summarizeFinding(finding),
+      hasType(finding, 'endless wait') ? wait?.description : summarizeFinding(finding),
     )
     .join('\n');
 }
