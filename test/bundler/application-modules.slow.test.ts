@@ -1,11 +1,11 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const env = { ...process.env, VITE_STATE: 'fromVite', API_TOKEN: 'secret-token-value' };
-const { folder, run } = createLab(env);
-const lab = (command: string) => run(command.split(' '));
+const { folder, run } = createCliRunner(env);
+const cli = (command: string) => run(command.split(' '));
 function write(name: string, text: string): void {
   mkdirSync(dirname(join(folder, name)), { recursive: true });
   writeFileSync(join(folder, name), text);
@@ -43,7 +43,7 @@ write(
 it.each(['dialog.tsx', 'dialog.jsx'])(
   'renders a diagram of the machine in %s, which uses import.meta.env',
   async (file) => {
-    const { status, stdout, stderr } = await lab(`diagram ${file} --format json`);
+    const { status, stdout, stderr } = await cli(`diagram ${file} --format json`);
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     expect(stdout).toContain('fromVite');
     expect(stdout).toContain('development');
@@ -52,15 +52,15 @@ it.each(['dialog.tsx', 'dialog.jsx'])(
 );
 
 it('builds a node that reads import.meta.env at run time instead of containing its values', async () => {
-  expect(await lab('build echo.tsx -o echo')).toMatchObject({ status: 0 });
+  expect(await cli('build echo.tsx -o echo')).toMatchObject({ status: 0 });
   expect(readFileSync(join(folder, 'echo'), 'utf8')).not.toMatch(/secret-token-value|fromVite/);
-  expect(await lab('test -w echo --bin echo --simulate --time-limit 1')).toMatchObject({
+  expect(await cli('test -w echo --bin echo --simulate --time-limit 1')).toMatchObject({
     status: 0,
   });
 });
 
 it('saves a play page without the values of environment variables', async () => {
-  expect(await lab('play -w echo --bin echo.tsx -o page.html')).toMatchObject({ status: 0 });
+  expect(await cli('play -w echo --bin echo.tsx -o page.html')).toMatchObject({ status: 0 });
   expect(readFileSync(join(folder, 'page.html'), 'utf8')).not.toMatch(
     /secret-token-value|fromVite/,
   );
@@ -72,7 +72,7 @@ it.each([
 ])('draws a machine whose module defines a stand-in for window: %s', async (format, stub) => {
   write(`${format}-stub.ts`, `${stub}\nexport { default } from './echo.tsx';`);
   const command = format === 'svg' ? 'diagram' : 'play -w echo -o stub.html --bin';
-  expect(await lab(`${command} ${format}-stub.ts`)).toMatchObject({ status: 0, stderr: '' });
+  expect(await cli(`${command} ${format}-stub.ts`)).toMatchObject({ status: 0, stderr: '' });
 });
 
 it('applies the rest of a tsconfig.json that extends a package that is not installed', async () => {
@@ -93,12 +93,12 @@ it('applies the rest of a tsconfig.json that extends a package that is not insta
      class Fields { unset?: number }
      export default createMachine({ id: Id.Ticket, context: { keys: Object.keys(new Fields()) } });`,
   );
-  const { stdout, stderr } = await lab('diagram app/ticket.ts --format json');
+  const { stdout, stderr } = await cli('diagram app/ticket.ts --format json');
   expect(stderr).toBe('');
   expect(JSON.parse(stdout)).toEqual({ id: 'ticket', context: { keys: [] } });
 
   write('app/tsconfig.json', '{ "extends": ');
-  expect(await lab('diagram app/ticket.ts --format json')).toMatchObject({
+  expect(await cli('diagram app/ticket.ts --format json')).toMatchObject({
     status: 254,
     stderr: expect.stringContaining('tsconfig.json'),
   });
@@ -109,7 +109,7 @@ it('does not save a play page for a node that imports a module of Node.js', asyn
     'reads.ts',
     "import { statSync } from 'node:fs';\nstatSync('.');\nexport { default } from './echo.tsx';",
   );
-  expect(await lab('play -w echo --bin reads.ts -o reads.html')).toMatchObject({
+  expect(await cli('play -w echo --bin reads.ts -o reads.html')).toMatchObject({
     status: 254,
     stderr: expect.stringContaining(`can't import "node:fs"`),
   });

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
-import { labBin } from '../support/processes/lab-process.ts';
+import { cliBin } from '../support/processes/cli-runner.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'build-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -13,7 +13,7 @@ const init = { type: 'init', msg_id: 1, node_id: 'n0', node_ids: ['n0'] };
 const initLine = `${JSON.stringify({ src: 'c1', dest: 'n0', body: init })}\n`;
 
 const build = (file: string, ...args: string[]) =>
-  spawnSync(labBin, ['build', file, ...args], { cwd: directory, encoding: 'utf8' });
+  spawnSync(cliBin, ['build', file, ...args], { cwd: directory, encoding: 'utf8' });
 
 /** Source of a node that has no protocol, so it can't receive messages. */
 const noProtocolSource = `import { defineNode } from 'maelstate';

@@ -3,10 +3,10 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const root = join(import.meta.dirname, '../..');
-const { folder: project, run } = createLab();
+const { folder: project, run } = createCliRunner();
 
 const FOUND = "export const value = 'found';";
 const SHADOWED = "export const value = 'shadowed';";

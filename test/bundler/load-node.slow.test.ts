@@ -3,10 +3,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it } from '@jest/globals';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { some } from '../support/runs.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 /** Returns the source of an idle node, preceded by `preamble`, which must define `size`. */
 const createNodeSource = (preamble: string) => `${preamble}
@@ -61,7 +61,7 @@ const invalidModules = [
 ] as const;
 
 function write(name: string, text: string): void {
-  const file = join(lab.folder, name);
+  const file = join(cli.folder, name);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
 }
@@ -84,7 +84,7 @@ describe('loadNode', () => {
     const loader = pathToFileURL(join(import.meta.dirname, '../../dist/typescript.js')).href;
     const script = join(import.meta.dirname, 'load-all.ts');
     const args = ['--import', loader, script, ...modules.map(([name]) => name)];
-    outcomes = JSON.parse(String(execFileSync(process.execPath, args, { cwd: lab.folder })));
+    outcomes = JSON.parse(String(execFileSync(process.execPath, args, { cwd: cli.folder })));
   });
 
   it.each(some(validModules, 1))('loads %s', (name, _, size) => {
@@ -111,7 +111,7 @@ it('reports the source file and line when a node process throws', async () => {
     "\nentry: () => { throw new Error('oh'); }",
   );
   write('fails.ts', source);
-  const { stdout } = await lab.run('test -w echo --node-count 1 --bin fails.ts'.split(' '));
+  const { stdout } = await cli.run('test -w echo --node-count 1 --bin fails.ts'.split(' '));
   expect(stdout).toMatch(/Error: oh[^]*fails\.ts:6:/);
 });
 
@@ -125,7 +125,7 @@ export default createMachine({ id: 'order' });
 export const ${name} = ${value};`;
   write(`${name}.ts`, source);
   const output = command === 'build' ? ['-o', 'built'] : [];
-  const { status, stderr } = await lab.run([command, `${name}.ts`, ...output]);
+  const { status, stderr } = await cli.run([command, `${name}.ts`, ...output]);
   expect(status).not.toBe(0);
   expect(stderr).toContain(text);
   expect(stderr).not.toMatch(/^\s+at /m);

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { ServiceProcess } from '../support/nats/service-process.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { some } from '../support/runs.ts';
 
-const { folder: directory, run } = createLab();
-const lab = (command: string) => run(command.split(' '));
+const { folder: directory, run } = createCliRunner();
+const cli = (command: string) => run(command.split(' '));
 const write = (name: string, text: string) => writeFileSync(join(directory, name), text);
 const machines = join(import.meta.dirname, '../../machines');
 const echo = readFileSync(join(machines, 'echo/echo.ts'), 'utf8');
@@ -28,7 +28,7 @@ async function startService(file: string) {
 }
 
 async function expectBuild(source: string, out: string): Promise<void> {
-  expect(await lab(`build ${source} -o ${out}`)).toMatchObject({ status: 0 });
+  expect(await cli(`build ${source} -o ${out}`)).toMatchObject({ status: 0 });
 }
 
 describe('a module that logs while it loads', () => {
@@ -45,7 +45,7 @@ describe('a module that logs while it loads', () => {
   });
 
   test('does not corrupt the output of a command', async () => {
-    const { stdout, stderr } = await lab('diagram logs.ts --format json');
+    const { stdout, stderr } = await cli('diagram logs.ts --format json');
     expect([JSON.parse(stdout).id, stderr]).toEqual(['echo', 'banner\nbanner\n']);
   });
 
@@ -56,7 +56,7 @@ describe('a module that logs while it loads', () => {
   ])(
     'writes to stderr in %s',
     async (command) => {
-      expect(await lab(command)).toMatchObject({
+      expect(await cli(command)).toMatchObject({
         status: 0,
         stdout: expect.not.stringContaining('banner'),
         stderr: expect.stringContaining('banner'),
@@ -71,7 +71,7 @@ test.each(some(['build', 'run', 'diagram'], 1))(
   async (command) => {
     write('settings.ts', 'export const settings = await Promise.resolve({});');
     write('awaits.ts', `import './settings.ts';\n${echo}`);
-    expect(await lab(`${command} awaits.ts`)).toMatchObject({
+    expect(await cli(`${command} awaits.ts`)).toMatchObject({
       status: 254,
       stderr: expect.stringMatching(/Top-level await is not supported.*\n.*settings\.ts:1:/),
     });
@@ -82,7 +82,7 @@ test.each(['build', 'run'])(
   '%s reports a node that replies but has no protocol',
   async (command) => {
     write('mute.ts', echo.replace(/schemas: \w+,?/, ''));
-    expect(await lab(`${command} mute.ts`)).toMatchObject({
+    expect(await cli(`${command} mute.ts`)).toMatchObject({
       status: 254,
       stderr: expect.stringContaining('has no protocol'),
     });

@@ -3,11 +3,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { ServiceProcess } from '../support/nats/service-process.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { fixturePackages, installFixturePackages, installPackage } from './fixture-packages.ts';
 
 const root = join(import.meta.dirname, '../..');
-const { folder, run } = createLab();
+const { folder, run } = createCliRunner();
 // As in a monorepo, the packages are above the nearest `node_modules`.
 const app = join(folder, 'app');
 mkdirSync(join(app, 'node_modules'), { recursive: true });

@@ -1,12 +1,12 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
-const { folder, run, runShell } = createLab();
+const { folder, run, runShell } = createCliRunner();
 const root = join(import.meta.dirname, '../..');
 const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
-const lab = (line: string) => run(line.split(' '));
+const cli = (line: string) => run(line.split(' '));
 
 mkdirSync(join(folder, 'node_modules'));
 symlinkSync(root, join(folder, 'node_modules/maelstate'));
@@ -33,9 +33,9 @@ const EXPLORE = 'explore --node-count 1 --time-limit 3 --runs 1 --jobs 1 --seed 
 
 it('replays the counterexample of a node that is exported by name', async () => {
   writeNode('named.ts', '{ id: 1 }');
-  const search = await lab('verify -w unique-ids --bin named.ts --node-count 1 -o named.txt');
+  const search = await cli('verify -w unique-ids --bin named.ts --node-count 1 -o named.txt');
   expect(search).toMatchObject({ status: 1, stdout: expect.stringContaining('INVALID') });
-  const page = await lab('play -w unique-ids --bin named.ts --script named.txt -o page.html');
+  const page = await cli('play -w unique-ids --bin named.ts --script named.txt -o page.html');
   expect(page).toMatchObject({ status: 0, stderr: '' });
   const runTest = () =>
     runShell(`"${process.execPath}" --import maelstate/typescript named.test.ts`);
@@ -49,7 +49,7 @@ it('replays the counterexample of a node that is exported by name', async () => 
 
 it('explore shows progress and stops when --shrink-time runs out', async () => {
   writeNode('wraps.ts', '{ id: n % 512 }');
-  const { status, stdout, stderr } = await lab(
+  const { status, stdout, stderr } = await cli(
     `${EXPLORE} -w unique-ids --bin wraps.ts --rate 200 --shrink-time 1`,
   );
   expect(stderr).toContain('Shrinking the failure: ');
@@ -59,7 +59,7 @@ it('explore shows progress and stops when --shrink-time runs out', async () => {
 
 it('explore gives the reason for an unknown verdict', async () => {
   writeNode('refuses.ts', "new RpcError('not-supported', 'out of IDs')");
-  const { status, stdout } = await lab(`${EXPLORE} -w unique-ids --bin refuses.ts --nemesis pause`);
+  const { status, stdout } = await cli(`${EXPLORE} -w unique-ids --bin refuses.ts --nemesis pause`);
   expect(stdout).toMatch(/reason +seed 1: [^]*out of IDs/);
   expect(status).toBe(2);
 });
@@ -88,7 +88,7 @@ export default defineWorkload({
   createChecker: () => linearizable(model, { input: () => null }),
 });`,
   );
-  const { status, stderr } = await lab(`${command} -w ./workload.ts --bin correct.ts`);
+  const { status, stderr } = await cli(`${command} -w ./workload.ts --bin correct.ts`);
   expect(stderr).toMatch(/Error in workload "ids".*TypeError.*\n.*model\.ts:2/);
   expect(stderr).not.toMatch(/internal error/i);
   expect(status).toBe(exitCode);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parseNodeArguments as parse } from '../../src/node/runtime/options/command-line.ts';
 import { toNodeDefinition } from '../../src/node/api/define-node.ts';
 import { createCommandLine } from '../support/processes/command-line.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 /** The flags and exports of all releases up to `49bed210`. The exported types are in `exports.ts`. */
 const released: Record<'commands' | 'nodes' | 'exports', Record<string, string>> = JSON.parse(
@@ -12,7 +12,7 @@ const released: Record<'commands' | 'nodes' | 'exports', Record<string, string>>
 );
 
 const { run, folder } = createCommandLine();
-const lab = createLab();
+const cli = createCliRunner();
 
 /** Returns the flags that start a line of `--help` output. */
 const parseFlags = (help: string) =>
@@ -49,7 +49,7 @@ describe('commands, flags, and exports of releases up to 49bed210', () => {
       const [command = '', module] = name.split(' ');
       const { stdout, status } = await (module === undefined
         ? run([command, '--help'])
-        : lab.run([command, join(import.meta.dirname, '../..', module), '--help']));
+        : cli.run([command, join(import.meta.dirname, '../..', module), '--help']));
       expect(status).toBe(0);
       expect(parseFlags(stdout)).toEqual(expect.arrayContaining(flags.split(' ')));
     },
@@ -93,7 +93,7 @@ describe('names that were removed after 0dc660a', () => {
       file,
       `import { ${removedExports.join(', ')} } from 'maelstate';\nexport default setupNode({ disk, wire });\n`,
     );
-    const { stderr } = await lab.run(['test', '-w', 'echo', '--simulate', '--bin', file]);
+    const { stderr } = await cli.run(['test', '-w', 'echo', '--simulate', '--bin', file]);
     for (const name of removedExports) expect(stderr).toMatch(`${name} has been removed. Use `);
   });
 });

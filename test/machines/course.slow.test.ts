@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { simulate, type SimulatedTest } from 'maelstate/testing';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { runs } from '../support/runs.ts';
 import {
   applyDiff,
@@ -13,7 +13,7 @@ import {
 } from '../support/markdown.ts';
 
 const root = join(import.meta.dirname, '../..');
-const { folder } = createLab();
+const { folder } = createCliRunner();
 prepareClone(folder, []);
 
 /** A snippet of a correct solution, and a common mistake that replaces it. */

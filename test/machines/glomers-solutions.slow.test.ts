@@ -2,12 +2,12 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { createDirectPythonEnv } from '../support/processes/python.ts';
 import { some } from '../support/runs.ts';
 import { parseCodeBlocks } from '../support/markdown.ts';
 
-const lab = createLab(createDirectPythonEnv());
+const cli = createCliRunner(createDirectPythonEnv());
 const root = join(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/tutorials/gossip-glomers.md'), 'utf8');
 const readStarter = (starter: string) =>
@@ -58,12 +58,12 @@ describe.each(languages)('Gossip Glomers solutions in %s', (language) => {
   it.each(some(cases, 4))(
     'the %s solution passes challenge %s (%s)',
     async (solution, id, flags) => {
-      const folder = join(lab.folder, `${language}-${id}`);
+      const folder = join(cli.folder, `${language}-${id}`);
       mkdirSync(folder);
       const file = join(root, `test/examples/glomers/${solution}.${EXTENSIONS[language]}`);
       const bin = builders[language](folder, readFileSync(file, 'utf8'));
       const args = ['challenge', id, '--bin', bin, ...flags.split(' ').filter(Boolean)];
-      const { status, stdout } = await lab.run(args, `${language}-${id}`);
+      const { status, stdout } = await cli.run(args, `${language}-${id}`);
       expect(stdout).toMatch(/: passed/);
       expect(status).toBe(0);
     },
@@ -73,9 +73,9 @@ describe.each(languages)('Gossip Glomers solutions in %s', (language) => {
 it("the tutorial's single-node Python handler passes challenge 3a", async () => {
   const section = page.slice(page.indexOf('## Challenge 3a'));
   const handler = parseCodeBlocks(section).find(({ language }) => language === 'python')?.text;
-  const bin = builders.python(lab.folder, handler as string);
+  const bin = builders.python(cli.folder, handler as string);
   const args = ['challenge', '3a', '--bin', bin, '--time-limit', '2', '--quiet-time', '1'];
-  const { status, stdout } = await lab.run(args, 'single-node');
+  const { status, stdout } = await cli.run(args, 'single-node');
   expect(stdout).toMatch(/: passed/);
   expect(status).toBe(0);
 });

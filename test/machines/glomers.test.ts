@@ -8,7 +8,7 @@ import gCounter from '../../machines/g-counter/g-counter.ts';
 import kafka from '../../machines/kafka/kafka.ts';
 import txnRwRegister from '../../machines/txn-rw-register/txn-rw-register.ts';
 import uniqueIds from '../../machines/unique-ids/unique-ids.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const nodes = {
   echo,
@@ -22,7 +22,7 @@ const page = readFileSync(
   join(import.meta.dirname, '../../docs/tutorials/gossip-glomers.md'),
   'utf8',
 );
-const lab = createLab();
+const cli = createCliRunner();
 
 /** Parses the table of messages. A row with an empty first cell continues the previous workload. */
 function parseMessageTable(): [name: string, request: string, reply: string][] {
@@ -52,7 +52,7 @@ describe('the Gossip Glomers tutorial', () => {
   );
 
   it('shows a command for every challenge', async () => {
-    const { stdout } = await lab.run(['challenge']);
+    const { stdout } = await cli.run(['challenge']);
     const ids = [...stdout.matchAll(/^(\d\w?) /gm)].map(([, id]) => id);
     const documentedIds = [...page.matchAll(/^npx maelstate challenge (\w+) /gm)].map(
       ([, id]) => id,

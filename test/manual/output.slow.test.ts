@@ -12,11 +12,11 @@ import {
   prepareClone,
   readPage,
 } from '../support/markdown.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { isThorough, some } from '../support/runs.ts';
 
 const root = join(import.meta.dirname, '../..');
-const { folder, runShell } = createLab();
+const { folder, runShell } = createCliRunner();
 
 /** Files that readers create. A command on one page can use a file from another page. */
 const exampleFiles = handWrittenPages.flatMap((page) =>

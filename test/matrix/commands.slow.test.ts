@@ -4,11 +4,11 @@ import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { chromiumPath, launchChromium } from '../support/pages/chromium.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { isThorough, runs, some } from '../support/runs.ts';
 import { isSupported, root, type Row, rows } from './rows.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const quote = (path: string) => JSON.stringify(join(import.meta.dirname, path));
 const getRow = (name: string) => rows.find((row) => row.name === name)!;
 const getBuiltExample = ({ file = '' }: Row) => join(root, 'bin', basename(file, '.ts'));
@@ -23,7 +23,7 @@ const toFlags = (values: object = {}) =>
 /** Writes `node.ts` for a feature into a project that has this package installed. */
 function writeProject({ name }: Row, isBuggy: boolean): string {
   const project = name.replaceAll(/\W/g, '-');
-  const folder = join(lab.folder, project);
+  const folder = join(cli.folder, project);
   if (mkdirSync(join(folder, 'node_modules'), { recursive: true }))
     symlinkSync(root, join(folder, 'node_modules/maelstate'));
   writeFileSync(
@@ -40,24 +40,24 @@ describe('real processes', () => {
   beforeAll(async () => {
     const recipes = rows.filter((row) => row.file && !isBuilt(row));
     writeFileSync(
-      join(lab.folder, 'any.ts'),
+      join(cli.folder, 'any.ts'),
       `import { features } from ${quote('features/index.ts')};
        ${recipes.map(({ file }, index) => `import node${index} from ${JSON.stringify(file)};`).join('\n')}
        const recipes = { ${recipes.map(({ name }, index) => `'${name}': node${index}`).join()} };
        const name = process.env.MATRIX_ROW ?? 'rpc';
        export default recipes[name] ?? features[name].create(false);`,
     );
-    const { status, stderr } = await lab.run(['build', 'any.ts']);
+    const { status, stderr } = await cli.run(['build', 'any.ts']);
     if (status !== 0) throw new Error(stderr);
   });
 
   async function runWorkload(row: Row): Promise<string> {
     const { name, workload, nodeCount, options, load } = row;
-    const bin = isBuilt(row) ? getBuiltExample(row) : join(lab.folder, 'any');
+    const bin = isBuilt(row) ? getBuiltExample(row) : join(cli.folder, 'any');
     const flags = toFlags({ workload, bin, nodeCount, timeLimit: 1, rate: 30, seed: 1, ...load });
     const command = [join(root, 'bin/maelstate'), 'test', ...flags, '--', ...toFlags(options)];
     const line = `MATRIX_ROW='${name}' '${command.join("' '")}'`;
-    const { stdout, stderr } = await lab.runShell(line, `processes-${rows.indexOf(row)}`);
+    const { stdout, stderr } = await cli.runShell(line, `processes-${rows.indexOf(row)}`);
     return stdout + stderr;
   }
 
@@ -87,15 +87,15 @@ it.each(checkedRows.slice(0, runs(2, Infinity)))(
     const project = writeProject(row, true);
     const flags = toFlags({ workload: 'echo', bin: 'node.ts', output: 'bug.txt', ...row.bounds });
     const args = ['--', ...toFlags(row.options)];
-    const { status, stdout } = await lab.run(['verify', ...flags, ...args], project);
+    const { status, stdout } = await cli.run(['verify', ...flags, ...args], project);
     expect({ status, stdout }).toMatchObject({ status: 1 });
 
     const replay = /maelstate play (.*)/.exec(stdout)![1]!.split(' ');
     expect(replay).toEqual(expect.arrayContaining(toFlags(row.options)));
-    const played = await lab.run(['play', '-o', 'page.html', ...replay], project);
+    const played = await cli.run(['play', '-o', 'page.html', ...replay], project);
     expect(played).toMatchObject({ status: 0, stderr: '' });
 
-    const runTest = () => lab.runShell('node --import maelstate/typescript bug.test.ts', project);
+    const runTest = () => cli.runShell('node --import maelstate/typescript bug.test.ts', project);
     expect(await runTest()).toMatchObject({
       status: 1,
       stdout: expect.stringContaining('a node failed'),
@@ -107,7 +107,7 @@ it.each(checkedRows.slice(0, runs(2, Infinity)))(
 
 it.each(isThorough ? rows : [getRow('cycle')])('diagram draws $name as SVG', async (row) => {
   const project = row.file ? '.' : writeProject(row, false);
-  const drawn = await lab.run(
+  const drawn = await cli.run(
     ['diagram', row.file ?? 'node.ts', '--', ...toFlags(row.options)],
     project,
   );
@@ -125,13 +125,13 @@ describeInChromium('the player page', () => {
     const row = getRow(name);
     const project = writeProject(row, isBuggy);
     const flags = toFlags({ workload: 'echo', bin: 'node.ts', output: 'page.html' });
-    await lab.run(['play', ...flags, '--', ...toFlags(row.options)], project);
+    await cli.run(['play', ...flags, '--', ...toFlags(row.options)], project);
     const browser = await launchChromium();
     try {
       const page = await browser.newPage();
       const errors: unknown[] = [];
       page.on('pageerror', (error) => errors.push(error));
-      await page.goto(`${pathToFileURL(join(lab.folder, project, 'page.html'))}#2|start+1;${step}`);
+      await page.goto(`${pathToFileURL(join(cli.folder, project, 'page.html'))}#2|start+1;${step}`);
       await page.getByText(text).first().waitFor();
       await page.keyboard.press('0'); // Shows the context of n0.
       await page.waitForTimeout(1000); // The player predicts failures after half a second.

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { CURRENT_RELEASE, installRelease } from '../support/releases.ts';
 
-const { folder, runShell } = createLab();
+const { folder, runShell } = createCliRunner();
 
 it('a project that emits declarations can export a hook that satisfies Migrate', async () => {
   installRelease(folder, CURRENT_RELEASE);

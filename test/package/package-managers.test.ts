@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const root = join(import.meta.dirname, '../..');
-const { folder } = createLab();
+const { folder } = createCliRunner();
 
 test.each(['pnpm', 'yarn'])(
   'new suggests %s commands, and the packages that are not hoisted',

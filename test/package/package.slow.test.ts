@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
-import { readInspectorUrl } from '../support/processes/lab-inspect.ts';
-import { echoBin } from '../support/processes/lab-process.ts';
+import { readInspectorUrl } from '../support/processes/inspector-url.ts';
+import { echoBin } from '../support/processes/cli-runner.ts';
 import { parseLinks } from '../support/markdown.ts';
 import { installPackage } from './installed-package.ts';
 import { installNodeVersions } from './node-versions.ts';

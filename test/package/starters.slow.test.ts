@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { createLab, labBin } from '../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 /** For each language, a command that succeeds if its toolchain is installed. */
 const tools = {
@@ -36,16 +36,16 @@ describe('maelstate new', () => {
   it.concurrent.each(Object.entries(tools).filter(isInstalled))(
     'generates a %s node that passes the echo challenge',
     async (lang) => {
-      const { stdout } = await lab.run(['new', 'mine', '--lang', lang], lang);
+      const { stdout } = await cli.run(['new', 'mine', '--lang', lang], lang);
       for (const [file, handler, locked] of lockingEdits[lang] ?? []) {
-        const path = join(lab.folder, lang, file);
+        const path = join(cli.folder, lang, file);
         writeFileSync(path, readFileSync(path, 'utf8').replace(handler, locked));
       }
       const suggestedCommands = [...stdout.matchAll(/^ {2}(.*)$/gm)].map(([, line]) => line);
       const command = suggestedCommands
         .join(' && ')
-        .replace(/^(.* && )?.* challenge 1/, `$1${labBin} challenge 1 --rate 50 --time-limit 1`);
-      expect(await lab.runShell(command, lang)).toMatchObject({
+        .replace(/^(.* && )?.* challenge 1/, `$1${cliBin} challenge 1 --rate 50 --time-limit 1`);
+      expect(await cli.runShell(command, lang)).toMatchObject({
         status: 0,
         stdout: expect.stringMatching(/Echo: passed/),
       });
@@ -53,7 +53,7 @@ describe('maelstate new', () => {
   );
 
   it('offers every language in shell completion', async () => {
-    const { stdout } = await lab.run(['complete', '--', 'new', 'mine', '--lang', '']);
+    const { stdout } = await cli.run(['complete', '--', 'new', 'mine', '--lang', '']);
     expect(stdout.split('\t\n').slice(0, -1).toSorted()).toEqual([
       'go',
       'javascript',
@@ -65,15 +65,15 @@ describe('maelstate new', () => {
 
   it('writes a tsconfig.json only if none exists', async () => {
     const typeCheckHint = /^ {2}npm install -D typescript @types\/node && npx tsc$/m;
-    expect((await lab.run(['new', 'first'], 'typescript')).stdout).toMatch(typeCheckHint);
-    const config = join(lab.folder, 'typescript/tsconfig.json');
+    expect((await cli.run(['new', 'first'], 'typescript')).stdout).toMatch(typeCheckHint);
+    const config = join(cli.folder, 'typescript/tsconfig.json');
     expect(JSON.parse(readFileSync(config, 'utf8'))).toMatchObject({
       compilerOptions: { strict: true },
       // The store can contain generated regression tests.
       exclude: expect.arrayContaining(['store']),
     });
     writeFileSync(config, '{}');
-    expect((await lab.run(['new', 'below/second'], 'typescript')).stdout).not.toMatch(
+    expect((await cli.run(['new', 'below/second'], 'typescript')).stdout).not.toMatch(
       typeCheckHint,
     );
     expect(readFileSync(config, 'utf8')).toBe('{}');
@@ -82,7 +82,7 @@ describe('maelstate new', () => {
   /** Creates a project that has this package and Jest installed, and returns its package.json. */
   function createProject(name: string, test: string): string {
     const root = join(import.meta.dirname, '../..');
-    const modules = join(lab.folder, name, 'node_modules');
+    const modules = join(cli.folder, name, 'node_modules');
     mkdirSync(modules, { recursive: true });
     symlinkSync(root, join(modules, 'maelstate'));
     for (const module of ['jest', '@jest', 'xstate'])
@@ -97,8 +97,8 @@ describe('maelstate new', () => {
     ['node', ['--test-runner', 'node'], /pass 2/],
   ])('makes npm test pass with the %s runner', async (runner, flags, summary) => {
     createProject(runner, 'echo "Error: no test specified" && exit 1');
-    expect((await lab.run(['new', 'mine', ...flags], runner)).stdout).toMatch(/^ {2}npm test$/m);
-    const { status, stdout, stderr } = await lab.runShell('npm test', runner);
+    expect((await cli.run(['new', 'mine', ...flags], runner)).stdout).toMatch(/^ {2}npm test$/m);
+    const { status, stdout, stderr } = await cli.runShell('npm test', runner);
     expect(stdout + stderr).toMatch(summary);
     expect(status).toBe(0);
   });
@@ -106,16 +106,16 @@ describe('maelstate new', () => {
   it("keeps the user's test script, and prints what to add", async () => {
     const manifest = createProject('own-script', 'mocha');
     const before = readFileSync(manifest, 'utf8');
-    const { stdout } = await lab.run(['new', 'mine', '--test-runner', 'vitest'], 'own-script');
+    const { stdout } = await cli.run(['new', 'mine', '--test-runner', 'vitest'], 'own-script');
     expect(stdout).toContain('npm install -D vitest');
     expect(stdout).toContain('add: && npx vitest run');
     expect(readFileSync(manifest, 'utf8')).toBe(before);
   });
 
   it('does not overwrite existing files and rejects --like for languages other than TypeScript', async () => {
-    const again = await lab.run(['new', 'mine', '--lang', 'python'], 'python');
+    const again = await cli.run(['new', 'mine', '--lang', 'python'], 'python');
     expect(again.stderr).toMatch(/mine\.py already exists/);
-    const like = await lab.run(['new', 'other', '--lang', 'go', '--like', 'echo']);
+    const like = await cli.run(['new', 'other', '--lang', 'go', '--like', 'echo']);
     expect(like.stderr).toMatch(/--like is supported only with --lang typescript/);
   });
 });

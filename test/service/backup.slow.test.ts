@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { ServiceProcess } from '../support/nats/service-process.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const bin = join(import.meta.dirname, '../../bin/locks');
-const lab = createLab();
+const cli = createCliRunner();
 const nodes: ServiceProcess[] = [];
 afterAll(() => Promise.all(nodes.map((node) => node.end())));
 
@@ -20,7 +20,7 @@ async function start(...args: string[]): Promise<string> {
 
 test('--restore bootstraps a new cluster from a backup and is ignored once the node has data', async () => {
   const runCli = async (address: string, ...args: string[]) => {
-    const { stdout, stderr } = await lab.run([...args, '--address', address]);
+    const { stdout, stderr } = await cli.run([...args, '--address', address]);
     return stdout + stderr;
   };
   const acquire = (lock: string) => ['ask', 'acquire', JSON.stringify({ lock, owner: 'ann' })];
@@ -32,14 +32,14 @@ test('--restore bootstraps a new cluster from a backup and is ignored once the n
   expect(await runCli(source, 'status')).toMatch(/^NODE .*\nn0 +leader /);
   await runCli(source, ...acquire('b'));
   const check = async (file: string) => {
-    const { stdout, stderr, status } = await lab.run(['backup', '--check', file]);
+    const { stdout, stderr, status } = await cli.run(['backup', '--check', file]);
     return [status === 0, stdout + stderr];
   };
-  const saved = readFileSync(join(lab.folder, 'saved'));
+  const saved = readFileSync(join(cli.folder, 'saved'));
   const completeMessage = `saved is a complete backup of locks (${saved.length} bytes)\n`;
   expect(await check('saved')).toEqual([true, completeMessage]);
   saved[saved.length - 9] = 0;
-  writeFileSync(join(lab.folder, 'damaged'), saved);
+  writeFileSync(join(cli.folder, 'damaged'), saved);
   expect(await check('damaged')).toEqual([
     false,
     'maelstate: damaged is incomplete and contains no data\n',
@@ -47,9 +47,9 @@ test('--restore bootstraps a new cluster from a backup and is ignored once the n
 
   const restoreArgs = [
     '--restore',
-    join(lab.folder, 'saved'),
+    join(cli.folder, 'saved'),
     '--data-dir',
-    join(lab.folder, 'new'),
+    join(cli.folder, 'new'),
   ];
   const restored = await start(...restoreArgs);
   expect(await runCli(restored, 'ask', 'holders')).toBe('{"holders":{"a":"ann"}}\n');
@@ -61,7 +61,7 @@ test('--restore bootstraps a new cluster from a backup and is ignored once the n
 });
 
 test('a backup preserves a stored string that has the reserved number prefix', async () => {
-  const file = join(lab.folder, 'names.mjs');
+  const file = join(cli.folder, 'names.mjs');
   writeFileSync(
     file,
     `import { defineService, request, Type } from 'maelstate/raft';
@@ -76,9 +76,9 @@ test('a backup preserves a stored string that has the reserved number prefix', a
   nodes.push(node);
   const address = ['--address', await node.address()];
   const name = '\uE000number:9007199254740993';
-  await lab.run(['ask', 'add', JSON.stringify({ name: ` ${name}` }), ...address]);
-  await lab.run(['backup', '--out', 'names', ...address]);
-  expect(readFileSync(join(lab.folder, 'names'), 'utf8')).toContain(JSON.stringify([name]));
+  await cli.run(['ask', 'add', JSON.stringify({ name: ` ${name}` }), ...address]);
+  await cli.run(['backup', '--out', 'names', ...address]);
+  expect(readFileSync(join(cli.folder, 'names'), 'utf8')).toContain(JSON.stringify([name]));
 });
 
 test('a backup preserves an exact number that an earlier release sends', async () => {
@@ -87,9 +87,9 @@ test('a backup preserves an exact number that an earlier release sends', async (
   ).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await lab.run(['backup', '--out', 'numbers', '--address', address]);
+  await cli.run(['backup', '--out', 'numbers', '--address', address]);
   server.close();
-  expect(readFileSync(join(lab.folder, 'numbers'), 'utf8')).toContain(
+  expect(readFileSync(join(cli.folder, 'numbers'), 'utf8')).toContain(
     '["\uE000number:12345678901234567891",12345678901234567000]',
   );
 });
@@ -100,17 +100,17 @@ test.each([
   ['Jan. 5', 'Yes. No', 'Jan. 5 is not a maelstate log file: it starts with "Yes. No"'],
   ['cut', 'maelstate-log 2 locks\n', 'is incomplete and contains no data'],
 ])('--restore rejects an invalid backup and creates no log: %s', async (name, text, problem) => {
-  if (text !== undefined) writeFileSync(join(lab.folder, name), text);
-  const { stderr, status } = await lab.run([
+  if (text !== undefined) writeFileSync(join(cli.folder, name), text);
+  const { stderr, status } = await cli.run([
     'run',
     join(import.meta.dirname, '../../machines/locks/locks.ts'),
     '--restore',
-    join(lab.folder, name),
+    join(cli.folder, name),
     '--data-dir',
-    join(lab.folder, 'none'),
+    join(cli.folder, 'none'),
   ]);
   expect(stderr).toContain('--restore requires a file written by "maelstate backup"');
   expect(stderr).toContain(problem);
   expect(status).toBe(254); // The exit status for usage errors.
-  expect(existsSync(join(lab.folder, 'none/n0/log'))).toBe(false);
+  expect(existsSync(join(cli.folder, 'none/n0/log'))).toBe(false);
 });

@@ -6,13 +6,13 @@ import { createServer } from 'node:net';
 import { afterAll, expect, test } from '@jest/globals';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { ServiceProcess } from '../support/nats/service-process.ts';
-import { createLab, labBin } from '../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../support/processes/cli-runner.ts';
 
 const bin = join(import.meta.dirname, '../../bin/locks');
 
 describeOnNats('a node that connects to NATS', () => {
   const directory = mkdtempSync(join(tmpdir(), 'connecting-'));
-  const lab = createLab();
+  const cli = createCliRunner();
   const cleanups: (() => unknown)[] = [() => rmSync(directory, { recursive: true })];
   afterAll(async () => {
     for (const cleanup of cleanups.toReversed()) await cleanup();
@@ -83,7 +83,7 @@ describeOnNats('a node that connects to NATS', () => {
     const node = start(server, 'prod', ann);
     await node.ready();
     const command = `ask acquire '{"lock":"a","owner":"ann"}' --nats ${server.url} --cluster prod`;
-    const result = await lab.runShell(`NATS_USER=ann NATS_PASSWORD=x ${labBin} ${command}`);
+    const result = await cli.runShell(`NATS_USER=ann NATS_PASSWORD=x ${cliBin} ${command}`);
     expect(result).toMatchObject({ status: 0, stdout: '{}\n', stderr: '' });
 
     const unauthorized = start(server, 'other', ann);

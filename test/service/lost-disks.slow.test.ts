@@ -6,14 +6,14 @@ import { connect } from 'maelstate/client';
 import locks from '../../machines/locks/locks.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { ServiceProcess } from '../support/nats/service-process.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const bin = join(import.meta.dirname, '../../bin/locks');
 const ids = ['n0', 'n1', 'n2'];
 
 describeOnNats('a cluster that has lost two of three disks', () => {
   const directory = mkdtempSync(join(tmpdir(), 'lost-'));
-  const lab = createLab();
+  const cli = createCliRunner();
   const nodes: ServiceProcess[] = [];
   let server: NatsServer;
   beforeAll(async () => void (server = await NatsServer.start()));
@@ -36,13 +36,13 @@ describeOnNats('a cluster that has lost two of three disks', () => {
     await Promise.all(first.map((node) => node.ready()));
     const client = await connect(locks, { nats: server.url, log: () => {} });
     await client.acquire({ lock: 'a', owner: 'ann' });
-    await lab.run(['backup', '--out', 'saved', '--nats', server.url]);
-    const backup = ['--restore', join(lab.folder, 'saved')];
+    await cli.run(['backup', '--out', 'saved', '--nats', server.url]);
+    const backup = ['--restore', join(cli.folder, 'saved')];
     await first[2]?.end('SIGTERM');
     // N2 is down, so the quorum for this write includes n0.
     await client.acquire({ lock: 'b', owner: 'ann' });
     await Promise.all(first.map((node) => node.end()));
-    const [survivor, lost] = ['survivor', 'lost'].map((name) => join(lab.folder, name)) as [
+    const [survivor, lost] = ['survivor', 'lost'].map((name) => join(cli.folder, name)) as [
       string,
       string,
     ];
@@ -67,7 +67,7 @@ describeOnNats('a cluster that has lost two of three disks', () => {
       await Promise.all(restoredNodes.map((node) => node.ready()));
       return restoredNodes;
     };
-    await restoreFrom(join(lab.folder, 'saved'));
+    await restoreFrom(join(cli.folder, 'saved'));
     expect(await client.holders()).toEqual({ holders: { a: 'ann' } });
     const last = await restoreFrom(survivor);
     expect(await client.holders()).toEqual({ holders: { a: 'ann', b: 'ann' } });

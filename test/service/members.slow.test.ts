@@ -4,12 +4,12 @@ import locks from '../../machines/locks/locks.ts';
 import { connect } from '../../src/service/client/connect.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { ServiceProcess } from '../support/nats/service-process.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const bin = join(import.meta.dirname, '../../bin/locks');
 
 describeOnNats('maelstate member', () => {
-  const lab = createLab();
+  const cli = createCliRunner();
   const nodes: ServiceProcess[] = [];
   let server: NatsServer;
   beforeAll(async () => (server = await NatsServer.start()));
@@ -24,7 +24,7 @@ describeOnNats('maelstate member', () => {
       return node;
     };
     const runMemberCommand = async (...args: string[]) => {
-      const { status, stdout, stderr } = await lab.run(['member', ...args, ...natsArgs]);
+      const { status, stdout, stderr } = await cli.run(['member', ...args, ...natsArgs]);
       return [status, stdout + stderr];
     };
 
@@ -50,7 +50,7 @@ describeOnNats('maelstate member', () => {
       1,
       expect.stringContaining(`No node of cluster "other" is connected to NATS at ${server.url}`),
     ]);
-    const { stdout } = await lab.run(['status', ...natsArgs]);
+    const { stdout } = await cli.run(['status', ...natsArgs]);
     expect(stdout).toMatch(/n0 +leader .*\nn1 +follower .*\nn2 +joining/);
 
     const third = start('n2', 'n0,n2');
@@ -78,7 +78,7 @@ describeOnNats('maelstate member', () => {
   test('rejects a new node that has data from another cluster', async () => {
     const natsArgs = ['--nats', server.url, '--cluster', 'anew'];
     const start = (id: string, ids: string, data: string) => {
-      const args = [...natsArgs, '--id', id, '--nodes', ids, '--data-dir', join(lab.folder, data)];
+      const args = [...natsArgs, '--id', id, '--nodes', ids, '--data-dir', join(cli.folder, data)];
       const node = new ServiceProcess(bin, args);
       nodes.push(node);
       return node;
@@ -89,7 +89,7 @@ describeOnNats('maelstate member', () => {
     await start('n0', 'n0', 'new').ready();
     // With its old data, n1 is the leader of a separate single-node cluster.
     await start('n1', 'n0,n1', 'old').ready();
-    expect(await lab.run(['member', 'add', 'n1', ...natsArgs])).toMatchObject({
+    expect(await cli.run(['member', 'add', 'n1', ...natsArgs])).toMatchObject({
       status: 254,
       stdout: '',
       stderr: expect.stringContaining('n1 cannot join because it has data from another cluster'),

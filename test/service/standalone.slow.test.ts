@@ -11,11 +11,11 @@ import { serve } from 'maelstate/service';
 import locks from '../../machines/locks/locks.ts';
 import cart from '../support/actors/cart.ts';
 import { ServiceProcess } from '../support/nats/service-process.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 const bin = join(import.meta.dirname, '../../bin/locks');
 const directory = mkdtempSync(join(tmpdir(), 'alone-'));
-const lab = createLab();
+const cli = createCliRunner();
 const nodes: ServiceProcess[] = [];
 afterAll(async () => {
   await Promise.all(nodes.map((node) => node.end()));
@@ -40,9 +40,9 @@ test('a standalone service serves the client, the CLI, and HTTP requests, and ke
 
   await nodes[0]?.end('SIGKILL');
   address = await start(bin, '--data-dir', directory);
-  const result = await lab.run(['ask', 'holders', '--address', address]);
+  const result = await cli.run(['ask', 'holders', '--address', address]);
   expect(result).toMatchObject({ status: 0, stdout: '{"holders":{"a":"ann"}}\n' });
-  const rejection = await lab.run([
+  const rejection = await cli.run([
     'ask',
     'release',
     '{"lock": "a", "owner": "bob"}',
@@ -75,7 +75,7 @@ test('the CLI reaches an embedded service by its path and reports responses from
   await once(shop, 'listening');
   const address = `http://127.0.0.1:${(shop.address() as AddressInfo).port}`;
   const run = async (basePath: string, ...args: string[]) => {
-    const { stdout, stderr } = await lab.run([...args, '--address', `${address}${basePath}`]);
+    const { stdout, stderr } = await cli.run([...args, '--address', `${address}${basePath}`]);
     return stdout + stderr;
   };
   expect(await run('/orders', 'status')).toMatch(/^n0 +leader [^]*actors: 1 active/m);
@@ -168,6 +168,6 @@ test('the CLI accepts a token with special characters in --address', async () =>
   const token = 'abcdefgh/ijklmnop';
   const address = new URL(await start(bin, '--token', token));
   address.password = token;
-  const { stdout, stderr } = await lab.run(['status', '--address', address.href]);
+  const { stdout, stderr } = await cli.run(['status', '--address', address.href]);
   expect([stdout.split(' ')[0], stderr]).toEqual(['NODE', '']);
 });

@@ -11,7 +11,7 @@ import {
 } from '../support/pages/accessibility.ts';
 import { chromiumPath, launchChromium } from '../support/pages/chromium.ts';
 import { createPageScenarios } from '../support/pages/page-scenarios.ts';
-import { createLab } from '../support/processes/lab-process.ts';
+import { createCliRunner } from '../support/processes/cli-runner.ts';
 
 /**
  * The screenshot directory that `npm run sheet` sets. If set, pages are captured instead of
@@ -19,7 +19,7 @@ import { createLab } from '../support/processes/lab-process.ts';
  */
 const screenshotDir = process.env.SHEET && resolve(process.env.SHEET);
 
-const scenarios = createPageScenarios(createLab());
+const scenarios = createPageScenarios(createCliRunner());
 
 (chromiumPath ? describe : describe.skip)('page accessibility in Chromium', () => {
   let browser: Browser;

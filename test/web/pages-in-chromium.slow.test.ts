@@ -4,11 +4,11 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../support/pages/chromium.ts';
-import { readInspectorUrl } from '../support/processes/lab-inspect.ts';
-import { createLab, echoBin } from '../support/processes/lab-process.ts';
+import { readInspectorUrl } from '../support/processes/inspector-url.ts';
+import { createCliRunner, echoBin } from '../support/processes/cli-runner.ts';
 import { prepareClone, parseExamples } from '../support/markdown.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const describeInChromium = chromiumPath ? describe : describe.skip;
 
 // These are smoke tests. Most browser tests run with `npm run test:slow`.
@@ -21,7 +21,7 @@ describeInChromium('web pages in Chromium', () => {
   afterAll(() => browser?.close());
 
   it('the run list links to the report and the inspector of a run', async () => {
-    await lab.run([
+    await cli.run([
       'test',
       '-w',
       'echo',
@@ -30,7 +30,7 @@ describeInChromium('web pages in Chromium', () => {
       '--simulate',
       '--inspect=ws://127.0.0.1:9',
     ]);
-    const nodes = await readInspectorUrl(lab.start(['serve', '--port', '0']));
+    const nodes = await readInspectorUrl(cli.start(['serve', '--port', '0']));
     const page = await browser.newPage();
     page.setDefaultTimeout(30_000);
     const pageErrors: string[] = [];
@@ -49,11 +49,11 @@ describeInChromium('web pages in Chromium', () => {
       readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8'),
     );
     const { command = '', file } = example ?? {};
-    prepareClone(join(lab.folder, 'clone'), file ? [file] : []);
-    const { stdout } = await lab.runShell(command, 'clone');
+    prepareClone(join(cli.folder, 'clone'), file ? [file] : []);
+    const { stdout } = await cli.runShell(command, 'clone');
     const [, report = ''] = /report {2}(.+\.html)/.exec(stdout) ?? [];
     const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-    await page.goto(pathToFileURL(join(lab.folder, 'clone', report)).href);
+    await page.goto(pathToFileURL(join(cli.folder, 'clone', report)).href);
     const diagramBox = (await page.locator('#anomalies canvas').first().boundingBox())!;
     expect(diagramBox.y + diagramBox.height).toBeLessThan(800);
     const explanation = page

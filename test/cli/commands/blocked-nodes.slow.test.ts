@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
 import { waitUntil } from '../../support/wait-until.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const { folder, run, start } = createLab();
+const { folder, run, start } = createCliRunner();
 
 /**
  * Tests an echo node that replies to `init` and runs `onEcho` for every other message. Returns the

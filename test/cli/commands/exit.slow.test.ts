@@ -3,14 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
 import { createEchoSource } from '../../support/nodes/echo-source.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const echo = readFileSync(join(import.meta.dirname, '../../../machines/echo/echo.ts'), 'utf8');
 
 it('maelstate play -o exits although the module has an interval', async () => {
-  writeFileSync(join(lab.folder, 'node.ts'), `${echo}\nsetInterval(() => {}, 1000);`);
-  expect(await lab.run('play -o page.html -w echo --bin node.ts'.split(' '))).toMatchObject({
+  writeFileSync(join(cli.folder, 'node.ts'), `${echo}\nsetInterval(() => {}, 1000);`);
+  expect(await cli.run('play -o page.html -w echo --bin node.ts'.split(' '))).toMatchObject({
     status: 0,
     stderr: expect.stringContaining('call unref()'),
   });
@@ -18,8 +18,8 @@ it('maelstate play -o exits although the module has an interval', async () => {
 
 it("maelstate waits for the work of a module's beforeExit listener", async () => {
   const listener = "process.once('beforeExit', () => setTimeout(console.error, 5500, 'flushed'));";
-  writeFileSync(join(lab.folder, 'node.ts'), `${echo}\n${listener}`);
-  const { stderr } = await lab.run(
+  writeFileSync(join(cli.folder, 'node.ts'), `${echo}\n${listener}`);
+  const { stderr } = await cli.run(
     'test --simulate --time-limit 1 -w echo --bin node.ts'.split(' '),
   );
   expect(stderr).toContain('flushed');
@@ -27,8 +27,8 @@ it("maelstate waits for the work of a module's beforeExit listener", async () =>
 
 it("maelstate waits for a module's delayed write", async () => {
   const timer = "setTimeout(console.error, 12_000, 'flushed');";
-  writeFileSync(join(lab.folder, 'node.ts'), `${echo}\n${timer}`);
-  const { stderr } = await lab.run('verify --node-count 1 -w echo --bin node.ts'.split(' '));
+  writeFileSync(join(cli.folder, 'node.ts'), `${echo}\n${timer}`);
+  const { stderr } = await cli.run('verify --node-count 1 -w echo --bin node.ts'.split(' '));
   expect(stderr).toContain('flushed');
   expect(stderr).toContain('finished, but waiting');
 });
@@ -40,8 +40,8 @@ it.each([
   ['verify', 1],
   ['explore --runs 20 --jobs 1', 254],
 ])('maelstate %s fails if the node calls process.exit(0)', async (command, status) => {
-  writeFileSync(join(lab.folder, 'node.ts'), createEchoSource('process.exit(0)'));
-  expect(await lab.run(`${command} ${oneNode}`.split(' '))).toMatchObject({
+  writeFileSync(join(cli.folder, 'node.ts'), createEchoSource('process.exit(0)'));
+  expect(await cli.run(`${command} ${oneNode}`.split(' '))).toMatchObject({
     status,
     stderr: expect.stringContaining('process.exit()'),
   });
@@ -49,9 +49,9 @@ it.each([
 
 it('maelstate keeps the exit code of a failure if the module calls process.exit(0) later', async () => {
   const listener = "process.once('beforeExit', () => process.exit(0));";
-  writeFileSync(join(lab.folder, 'node.ts'), createEchoSource('0') + listener);
+  writeFileSync(join(cli.folder, 'node.ts'), createEchoSource('0') + listener);
   expect(
-    (await lab.run(`test --simulate --time-limit 1 --seed 1 ${oneNode}`.split(' '))).status,
+    (await cli.run(`test --simulate --time-limit 1 --seed 1 ${oneNode}`.split(' '))).status,
   ).toBe(1);
 });
 

@@ -2,9 +2,9 @@ import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { createEchoSource } from '../../support/nodes/echo-source.ts';
-import { createLab, type LabRun } from '../../support/processes/lab-process.ts';
+import { createCliRunner, type CliRun } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 const bin = join(import.meta.dirname, '../../../bin/simple-gossip');
 const exploreArgs =
@@ -12,7 +12,7 @@ const exploreArgs =
 
 describe('explore when interrupted', () => {
   it('reports UNKNOWN and the number of skipped runs', async () => {
-    const { child, end } = lab.start([...exploreArgs, '--runs', '100000']);
+    const { child, end } = cli.start([...exploreArgs, '--runs', '100000']);
     // The first progress line shows that exploration started.
     child.stderr?.once('data', () => child.kill('SIGINT'));
     const { status, stdout } = await end;
@@ -24,18 +24,18 @@ describe('explore when interrupted', () => {
 describe('explore when a run fails', () => {
   // A node that is killed before it gossips loses the values that it acknowledged.
   const args = '--nemesis kill,slow --nemesis-interval 1 --seed 1 --runs 4'.split(' ');
-  const store = join(lab.folder, 'failing/store/latest');
-  let run: LabRun;
+  const store = join(cli.folder, 'failing/store/latest');
+  let run: CliRun;
   let folder: string;
   beforeAll(async () => {
-    run = await lab.run([...exploreArgs, ...args], 'failing');
+    run = await cli.run([...exploreArgs, ...args], 'failing');
     folder = realpathSync(store);
   });
   const readJson = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'));
   /** Runs the command that was printed in the row with this label. */
   const runPrintedCommand = (name: string) => {
     const command = new RegExp(`^ *${name} {2}(.*)$`, 'm').exec(run.stdout)?.[1] as string;
-    return lab.runShell(command, 'failing');
+    return cli.runShell(command, 'failing');
   };
 
   it('reports INVALID and lists the failing seeds', () => {
@@ -68,19 +68,19 @@ describe('explore when a run fails', () => {
 
 it('explore --fail-fast skips the remaining runs and shrinks the first failure', async () => {
   const args = '--nemesis kill --nemesis-interval 1 --seed 1 --runs 10000 --fail-fast'.split(' ');
-  const { status, stdout } = await lab.run([...exploreArgs, ...args], 'fail-fast');
+  const { status, stdout } = await cli.run([...exploreArgs, ...args], 'fail-fast');
   expect(stdout).toMatch(/stopped {2}99\d\d runs skipped/);
   expect(stdout).toMatch(/shrunk {2}to 1 fault/);
   expect(status).toBe(1);
 });
 
 it('explore keeps an earlier summary if it ends without a result', async () => {
-  writeFileSync(join(lab.folder, 'exit.ts'), createEchoSource('process.exit(1)'));
-  writeFileSync(join(lab.folder, 'summary.json'), 'earlier');
-  const { status } = await lab.run(
+  writeFileSync(join(cli.folder, 'exit.ts'), createEchoSource('process.exit(1)'));
+  writeFileSync(join(cli.folder, 'summary.json'), 'earlier');
+  const { status } = await cli.run(
     'explore -w echo --bin exit.ts --runs 1 --out summary.json'.split(' '),
   );
-  expect([status, readFileSync(join(lab.folder, 'summary.json'), 'utf8')]).toEqual([
+  expect([status, readFileSync(join(cli.folder, 'summary.json'), 'utf8')]).toEqual([
     254,
     'earlier',
   ]);
@@ -88,12 +88,12 @@ it('explore keeps an earlier summary if it ends without a result', async () => {
 
 it('explore suggests latency only if the services replied instantly', async () => {
   const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
-  const { stdout } = await lab.run(
+  const { stdout } = await cli.run(
     `explore -w g-counter --bin ${counter} --time-limit 2 --seed 1 --runs 2`.split(' '),
   );
   const command = /add\s+latency:\s+(.*)/.exec(stdout)?.[1] ?? '';
   expect(command).toMatch(/ explore .*--latency 5/);
-  expect(await lab.runShell(command)).toMatchObject({
+  expect(await cli.runShell(command)).toMatchObject({
     status: 0,
     stdout: expect.not.stringContaining('instantly'),
   });

@@ -4,10 +4,10 @@ import { describe, expect, it } from '@jest/globals';
 import { waitUntil } from '../../support/wait-until.ts';
 import { createSinks } from '../../support/pages/inspection-sink.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { createLab, echoBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, echoBin } from '../../support/processes/cli-runner.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const { folder, run } = createCommandLine();
 const startSink = createSinks();
 
@@ -30,7 +30,7 @@ function readStoredRecords(directory: string) {
 describe('maelstate test --inspect', () => {
   it('streams every node to a viewer, saves the records, and continues when the viewer exits', async () => {
     const viewer = await startSink();
-    const started = lab.start(
+    const started = cli.start(
       [...echoArgs, '--time-limit', '3', `--inspect=${viewer.url}`],
       'killed',
     );
@@ -45,7 +45,7 @@ describe('maelstate test --inspect', () => {
     expect(status).toBe(0);
     expect(stderr).toMatch(/^( +\d+ of \d+ s .*\n)*$/); // Only progress lines.
     expect(viewer.records[0]).toMatchObject({ type: 'run.begin', nodes: ['n0', 'n1', 'n2'] });
-    const { records } = readStoredRecords(join(lab.folder, 'killed'));
+    const { records } = readStoredRecords(join(cli.folder, 'killed'));
     const types = new Set(records.map(({ type }) => type));
     expect(types).toEqual(
       new Set(['run.begin', '@xstate.actor', '@xstate.event', '@xstate.snapshot']),

@@ -2,9 +2,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const { folder, run } = createCommandLine();
 mkdirSync(join(folder, 'place'));
 writeFileSync(join(folder, 'text'), '');
@@ -39,10 +39,10 @@ describe('an invalid path argument', () => {
 
 it('reports a missing backup as a usage error in plan', async () => {
   writeFileSync(
-    join(lab.folder, 'order.ts'),
+    join(cli.folder, 'order.ts'),
     "import { createMachine } from 'xstate'; export default createMachine({ id: 'order' });",
   );
-  expect(await lab.run(['plan', 'order.ts', '--backup', 'none'])).toMatchObject({
+  expect(await cli.run(['plan', 'order.ts', '--backup', 'none'])).toMatchObject({
     status: 254,
     stderr: expect.stringContaining('none does not exist'),
   });

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const { folder: directory, run } = createLab();
+const { folder: directory, run } = createCliRunner();
 
 test.each([
   ['log line', 'console.error(text)'],

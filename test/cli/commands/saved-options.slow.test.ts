@@ -4,12 +4,12 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it } from '@jest/globals';
 import { splitWords } from '../../../src/bundler/launch/shell-words.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
-const { folder } = lab;
+const cli = createCliRunner();
+const { folder } = cli;
 const run = (args: string | string[]) =>
-  lab.run(typeof args === 'string' ? splitWords(args) : args);
+  cli.run(typeof args === 'string' ? splitWords(args) : args);
 
 const root = join(import.meta.dirname, '../../..');
 const readLatest = (name: string) => readFileSync(join(folder, 'store/latest', name), 'utf8');

@@ -6,13 +6,13 @@ import { addressWithToken } from '../../../src/cli/commands/service/fetch-from-n
 import { formatMigrationPlan } from '../../../src/cli/commands/service/plan.ts';
 import cart from '../../support/actors/cart.ts';
 import { findFreePort } from '../../support/free-port.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
 const RAW = 'a\u001B[2J\n\u009Bb';
 const ESCAPED = String.raw`a\u001b[2J\n\u009bb`;
 
 const token = 'abcdefgh/ijk+lmnop==';
-const lab = createLab({ ...process.env, MAELSTATE_TOKEN: token });
+const cli = createCliRunner({ ...process.env, MAELSTATE_TOKEN: token });
 let carts: ServedClient<typeof cart>;
 let address: string;
 
@@ -35,7 +35,7 @@ test.each([
 ])(
   'the command %j authenticates with MAELSTATE_TOKEN and prints no control characters',
   async (args, expected) => {
-    const { status, stdout, stderr } = await lab.run([...args, '--address', address]);
+    const { status, stdout, stderr } = await cli.run([...args, '--address', address]);
     expect([status, stderr]).toEqual([0, '']);
     expect(stdout).toContain(expected);
     expect(stdout.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
@@ -44,7 +44,7 @@ test.each([
 );
 
 test('an error from the service is printed with its control characters escaped', async () => {
-  const { status, stderr } = await lab.run(['status', `${RAW}!`, '--address', address]);
+  const { status, stderr } = await cli.run(['status', `${RAW}!`, '--address', address]);
   expect(status).toBe(1);
   expect(stderr).toContain(`${ESCAPED}!`);
 }, 60_000);

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { findFreePort } from '../../support/free-port.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const { run } = createLab();
+const { run } = createCliRunner();
 const order = join(import.meta.dirname, '../../examples/order.ts');
 
 const commands: [string, string[], number][] = [

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSy
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { echoBin, faultyBin } from '../../support/processes/lab-process.ts';
+import { echoBin, faultyBin } from '../../support/processes/cli-runner.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
 
 const { folder, run } = createCommandLine();

@@ -3,11 +3,11 @@ import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
-import { createLab, faultyBin, labBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, faultyBin, cliBin } from '../../support/processes/cli-runner.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
 import { some } from '../../support/runs.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 const createTestArgs = (bin: string, extraArgs: string) =>
   `test -w broadcast --node-count 3 --rate 20 --bin ${bin} ${extraArgs}`.split(' ');
@@ -16,10 +16,10 @@ const longRun = createTestArgs(broadcastBin, '--time-limit 60');
 
 /** Reads a file from the latest run in the working directory `name`. */
 const readRunFile = (name: string, file: string) =>
-  readFileSync(join(lab.folder, name, 'store/latest', file), 'utf8');
+  readFileSync(join(cli.folder, name, 'store/latest', file), 'utf8');
 
 it.concurrent('maelstate test reports VALID and saves the run when the nodes are correct', async () => {
-  const { status, stdout, stderr } = await lab.run(
+  const { status, stdout, stderr } = await cli.run(
     createTestArgs(broadcastBin, '--time-limit 3'),
     'sound',
   );
@@ -28,7 +28,7 @@ it.concurrent('maelstate test reports VALID and saves the run when the nodes are
   expect(status).toBe(0);
   // Without a terminal, progress is printed as plain lines.
   expect(stderr).toMatch(/^ +\d+ of 3 s .*\d+ operations, \d+ per second, \d+ messages between/m);
-  const latest = realpathSync(join(lab.folder, 'sound/store/latest'));
+  const latest = realpathSync(join(cli.folder, 'sound/store/latest'));
   expect(latest).toMatch(/store\/broadcast\/\d{8}T\d{6}/);
   const results = JSON.parse(readRunFile('sound', 'results.json'));
   expect(results).toMatchObject({ 'valid?': true, stats: { 'valid?': true } });
@@ -57,7 +57,7 @@ describe('maelstate test on faulty nodes', () => {
   it.concurrent.each(some(faults, 2))(
     'reports INVALID with the cause: %s',
     async (fault, expectedOutput) => {
-      const { status, stdout } = await lab.run(
+      const { status, stdout } = await cli.run(
         createTestArgs(faultyBin, `--time-limit 3 -- ${fault}`),
         fault,
       );
@@ -94,9 +94,9 @@ describe('maelstate test when interrupted', () => {
     'stops all nodes on %s',
     async (name, status, signal, number) => {
       const marker = createMarker(number);
-      const { child, end } = lab.start([...longRun, '--', marker], name);
+      const { child, end } = cli.start([...longRun, '--', marker], name);
       await waitForMarkedNodes(marker, 3);
-      await lab.untilUnderWay(name);
+      await cli.untilUnderWay(name);
       child.kill(name);
       const run = await end;
       expect([run.status, run.signal]).toEqual([status, signal]);
@@ -112,8 +112,8 @@ describe('maelstate test when interrupted', () => {
   );
 
   it.concurrent('stops a simulation on SIGINT', async () => {
-    const { child, end } = lab.start([...simulation, '--time-limit', '100000'], 'simulation');
-    await lab.untilUnderWay('simulation');
+    const { child, end } = cli.start([...simulation, '--time-limit', '100000'], 'simulation');
+    await cli.untilUnderWay('simulation');
     child.kill('SIGINT');
     const { status, stdout } = await end;
     expect(stdout).toMatch(
@@ -127,7 +127,7 @@ describe('maelstate test --simulate on a node in an infinite loop', () => {
   const node = join(import.meta.dirname, '../../harness/nodes/stuck.ts');
 
   it.concurrent.each(some(['SIGINT', 'SIGTERM'], 1))('exits on %s', async (signal) => {
-    const { child, end } = lab.start(['test', '--simulate', '-w', 'echo', '--bin', node], signal);
+    const { child, end } = cli.start(['test', '--simulate', '-w', 'echo', '--bin', node], signal);
     const isStuck = new Promise<void>((resolve) => {
       child.stderr?.on('data', (text) => String(text).includes('stuck') && resolve());
     });
@@ -144,8 +144,8 @@ const fullDiskCases: [string, string[]][] = [
 it.concurrent.each(some(fullDiskCases, 1))(
   'maelstate test %s exits and names the file that it cannot write when the disk is full',
   async (name, args) => {
-    const command = `ulimit -f 32; exec '${labBin}' ${args.join(' ')}`;
-    const { status, stderr } = await lab.runShell(command, name.replaceAll(' ', '-'));
+    const command = `ulimit -f 32; exec '${cliBin}' ${args.join(' ')}`;
+    const { status, stderr } = await cli.runShell(command, name.replaceAll(' ', '-'));
     expect(stderr).toMatch(/Cannot write .*\.ndjson: EFBIG[^]*the disk has free space/);
     expect(status).toBe(255);
     await waitForMarkedNodes(createMarker(5), 0);
@@ -153,10 +153,10 @@ it.concurrent.each(some(fullDiskCases, 1))(
 );
 
 it.concurrent('two concurrent lab test runs share a store and finish when stdout is closed', async () => {
-  const runs = [1, 2].map((seed) => lab.start([...simulation, '--seed', String(seed)], 'shared'));
+  const runs = [1, 2].map((seed) => cli.start([...simulation, '--seed', String(seed)], 'shared'));
   for (const { child } of runs) child.stdout?.destroy();
   expect((await Promise.all(runs.map(({ end }) => end))).map((run) => run.status)).toEqual([0, 0]);
-  const store = join(lab.folder, 'shared/store');
+  const store = join(cli.folder, 'shared/store');
   expect(readdirSync(join(store, 'broadcast'))).toHaveLength(3); // Two runs and `latest`.
   expect(readdirSync(store).toSorted()).toEqual(['broadcast', 'current', 'latest']);
 });

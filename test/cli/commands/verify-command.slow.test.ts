@@ -4,10 +4,10 @@ import { expect, it } from '@jest/globals';
 import { parseScenario } from '../../../src/harness/stepper/step.ts';
 import { createEchoSource } from '../../support/nodes/echo-source.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
 const { folder, run } = createCommandLine();
-const lab = createLab();
+const cli = createCliRunner();
 const raft = join(import.meta.dirname, '../../../bin/lin-kv');
 
 it.each([
@@ -45,19 +45,19 @@ it.each(['verify', 'play'])('%s rejects --consistency-models for lin-kv', async 
 });
 
 it('verify -o saves the steps intact, and replaces only an unedited generated test', async () => {
-  const read = (name: string) => readFileSync(join(lab.folder, name), 'utf8');
+  const read = (name: string) => readFileSync(join(cli.folder, name), 'utf8');
   const verify = (operation: string) =>
-    lab.run([
+    cli.run([
       ...'verify -w echo --bin echo.ts --node-count 1 -o echo.txt --operations'.split(' '),
       operation,
     ]);
-  writeFileSync(join(lab.folder, 'echo.ts'), createEchoSource('event.body.echo + 1'));
-  writeFileSync(join(lab.folder, 'echo.test.ts'), '// Handwritten');
+  writeFileSync(join(cli.folder, 'echo.ts'), createEchoSource('event.body.echo + 1'));
+  writeFileSync(join(cli.folder, 'echo.test.ts'), '// Handwritten');
   const operation = String.raw`echo "a #1;\nb"`;
   await verify(operation);
   expect(parseScenario(read('echo.txt'))).toEqual(['start 1', `ask n0 ${operation}`]);
   await verify('echo second');
-  appendFileSync(join(lab.folder, 'echo-2.test.ts'), '// Edited');
+  appendFileSync(join(cli.folder, 'echo-2.test.ts'), '// Edited');
   expect((await verify('echo third')).stdout).toContain('echo-3.test.ts');
   expect(read('echo.test.ts')).toBe('// Handwritten');
   expect(read('echo-2.test.ts')).toMatch(/second[^]*Edited/);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { some } from '../../support/runs.ts';
 import { type Edit, writeCounterProject } from './counter-project.ts';
 
@@ -124,21 +124,21 @@ const commands = {
   verify: 'verify --operations 1',
 };
 
-const lab = createLab();
+const cli = createCliRunner();
 let projectCount = 0;
 
 async function runTools({ edits, tools }: Mistake) {
   const project = `project-${projectCount++}`;
-  writeCounterProject(join(lab.folder, project), edits);
+  writeCounterProject(join(cli.folder, project), edits);
   const outputs: Record<string, { passes: boolean; text: string }> = {};
   for (const [tool, command] of Object.entries(commands)) {
     if (tools && !tools.includes(tool)) continue;
     const args = `${command} -w g-counter --bin counter.ts --node-count 2`.split(' ');
-    const { status, stdout, stderr } = await lab.run(args, project);
+    const { status, stdout, stderr } = await cli.run(args, project);
     outputs[tool] = { passes: status === 0, text: stdout + stderr };
   }
   if (tools) return outputs;
-  const library = await lab.runShell('node --import maelstate/typescript library.ts', project);
+  const library = await cli.runShell('node --import maelstate/typescript library.ts', project);
   if (library.status !== 0) throw new Error(library.stderr);
   return { ...outputs, ...(JSON.parse(library.stdout) as typeof outputs) };
 }

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from '@jest/globals';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { createLab, labBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../../support/processes/cli-runner.ts';
 import { some } from '../../support/runs.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const root = join(import.meta.dirname, '../../..');
-mkdirSync(join(lab.folder, 'node_modules'));
-symlinkSync(root, join(lab.folder, 'node_modules/maelstate'));
-symlinkSync(join(root, 'node_modules/xstate'), join(lab.folder, 'node_modules/xstate'));
-const write = (name: string, text: string) => writeFileSync(join(lab.folder, name), text);
+mkdirSync(join(cli.folder, 'node_modules'));
+symlinkSync(root, join(cli.folder, 'node_modules/maelstate'));
+symlinkSync(join(root, 'node_modules/xstate'), join(cli.folder, 'node_modules/xstate'));
+const write = (name: string, text: string) => writeFileSync(join(cli.folder, name), text);
 write('package.json', '{"type":"module"}');
 
 /** Writes an echo node. `atLoad` is on line 1, and `onRequest` is on line 2. */
@@ -30,8 +30,8 @@ function writeNode(atLoad: string, onRequest = ''): void {
   );
 }
 const run = (line: string, workload = 'echo') =>
-  lab.run(`${line} -w ${workload} --bin node.ts`.split(' '));
-const runScript = (file: string) => lab.runShell(`node --import maelstate/typescript ${file}`);
+  cli.run(`${line} -w ${workload} --bin node.ts`.split(' '));
+const runScript = (file: string) => cli.runShell(`node --import maelstate/typescript ${file}`);
 
 describe('a write to stdout', () => {
   const test = 'test --node-count 1 --time-limit 0.5 --rate 20 --seed 1';
@@ -113,7 +113,7 @@ it('explore closes the files that isolated nodes open', async () => {
     'if ((owner ??= context.nodeId) !== context.nodeId) throw new Error();',
   );
   const flags = '-w echo --bin node.ts --node-count 5 --runs 130 --jobs 1 --time-limit 2 --seed 1';
-  expect(await lab.runShell(`ulimit -n 600; '${labBin}' explore ${flags}`)).toMatchObject({
+  expect(await cli.runShell(`ulimit -n 600; '${cliBin}' explore ${flags}`)).toMatchObject({
     status: 0,
   });
 });
@@ -195,7 +195,7 @@ it.each([
     const browser = await launchChromium();
     try {
       const page = await browser.newPage();
-      await page.goto(pathToFileURL(join(lab.folder, 'page.html')).href);
+      await page.goto(pathToFileURL(join(cli.folder, 'page.html')).href);
       await page.getByText('Enable JavaScript').waitFor({ state: 'detached' });
       expect((await page.innerText('body')).includes('failed to start')).toBe(Boolean(cause));
     } finally {
@@ -242,7 +242,7 @@ it.each(
 
 it('build reports the first error of a module that cannot be loaded twice', async () => {
   writeNode(`import fs from 'node:fs'; fs.mkdirSync('cache'); throw new Error('no API key');`);
-  expect((await lab.run(['build', 'node.ts', '-o', 'built'])).stderr).toContain('no API key');
+  expect((await cli.run(['build', 'node.ts', '-o', 'built'])).stderr).toContain('no API key');
 });
 
 it.each([
@@ -254,7 +254,7 @@ it.each([
 ])('simulated nodes share their module before its copies exceed %s', async (limit, code) => {
   writeNode(code);
   const flags = '-w echo --bin node.ts --node-count 25 --time-limit 1 --test-count 8 --seed 1';
-  expect(await lab.runShell(`${limit} '${labBin}' test --simulate ${flags}`)).toMatchObject({
+  expect(await cli.runShell(`${limit} '${cliBin}' test --simulate ${flags}`)).toMatchObject({
     status: 0,
     stdout: expect.stringContaining('share its variables'),
   });
@@ -267,7 +267,7 @@ it('nodes that need their own module keep it near the limit of open files', asyn
   );
   const flags =
     '-w echo --bin node.ts --node-count 25 --time-limit 1 --rate 100 --test-count 4 --seed 1';
-  expect(await lab.runShell(`ulimit -n 160; '${labBin}' test --simulate ${flags}`)).toMatchObject({
+  expect(await cli.runShell(`ulimit -n 160; '${cliBin}' test --simulate ${flags}`)).toMatchObject({
     status: 0,
   });
 });

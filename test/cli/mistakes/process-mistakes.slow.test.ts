@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 it.each([
   ['reaches a final state', "'.done'", 1, /with code 0: Machine "m" reached a final state/],
@@ -15,7 +15,7 @@ it.each([
   ],
 ])('the summary says that a process %s', async (_, transition, status, explanation) => {
   writeFileSync(
-    join(lab.folder, 'node.ts'),
+    join(cli.folder, 'node.ts'),
     `import { defineProtocol, Json, linKv, reply, request, rpc } from 'maelstate';
      import { createActor, setup, toPromise } from 'xstate';
      const startRpc = () => void toPromise(createActor(rpc, { input: linKv.read(0) }).start()).catch(() => {});
@@ -25,7 +25,7 @@ it.each([
      });`,
   );
   const test = 'test -w echo --bin node.ts --node-count 1 --time-limit 0.5 --rate 20 --seed 1';
-  expect(await lab.run(test.split(' '))).toMatchObject({
+  expect(await cli.run(test.split(' '))).toMatchObject({
     status,
     stdout: expect.stringMatching(explanation),
   });

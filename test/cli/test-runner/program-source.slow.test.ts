@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { expect, it } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
 import { getStaleBuildWarning } from '../../../src/cli/test-runner/program-source.ts';
-import { createLab, labBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 /**
  * Writes files, each with a modification time 1 second after the previous one. Returns the first
@@ -14,12 +14,12 @@ const lab = createLab();
  */
 function writeFiles(...files: string[]): string {
   for (const [index, file] of files.entries()) {
-    const path = join(lab.folder, file);
+    const path = join(cli.folder, file);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, 'placeholder');
     utimesSync(path, 1000 + index, 1000 + index);
   }
-  return join(lab.folder, files[0] as string);
+  return join(cli.folder, files[0] as string);
 }
 
 it.each([
@@ -40,7 +40,7 @@ it.each([
 
 it('getStaleBuildWarning returns undefined when the executable is newer than its source', () => {
   writeFiles('young/go.mod', 'young/main.go', 'young/node');
-  expect(getStaleBuildWarning(join(lab.folder, 'young/node'))).toBeUndefined();
+  expect(getStaleBuildWarning(join(cli.folder, 'young/node'))).toBeUndefined();
 });
 
 it('getStaleBuildWarning covers exactly the files that a built node imports', async () => {
@@ -57,16 +57,16 @@ it('getStaleBuildWarning covers exactly the files that a built node imports', as
     `export { limit } from '../lib/limit.ts'; export { default } from ${echo};`,
   );
   writeFileSync(
-    join(lab.folder, 'app/lib/limit.ts'),
+    join(cli.folder, 'app/lib/limit.ts'),
     `export { limit } from '../data/limits.json';`,
   );
-  writeFileSync(join(lab.folder, 'app/data/limits.json'), '{ "limit": 1 }');
-  const bin = join(lab.folder, 'app/built');
-  execFileSync(labBin, ['build', module, '-o', bin]);
+  writeFileSync(join(cli.folder, 'app/data/limits.json'), '{ "limit": 1 }');
+  const bin = join(cli.folder, 'app/built');
+  execFileSync(cliBin, ['build', module, '-o', bin]);
   const warnings = names.map((name) => {
-    utimesSync(join(lab.folder, name), 0, Date.now() / 1000 + 60);
+    utimesSync(join(cli.folder, name), 0, Date.now() / 1000 + 60);
     const warning = getStaleBuildWarning(bin);
-    utimesSync(join(lab.folder, name), 0, 0);
+    utimesSync(join(cli.folder, name), 0, 0);
     return warning?.includes(name);
   });
   expect(warnings).toEqual([true, true, true, undefined]);
@@ -77,12 +77,12 @@ it('maelstate test --watch runs the build command when the source changes', asyn
     join(import.meta.dirname, '../../../src/cli/templates/javascript.mjs'),
     'utf8',
   );
-  mkdirSync(join(lab.folder, 'built'));
-  const source = join(lab.folder, 'built/mine.ts');
+  mkdirSync(join(cli.folder, 'built'));
+  const source = join(cli.folder, 'built/mine.ts');
   writeFileSync(source, starter);
   const build = 'grep -q echo mine.ts && cp mine.ts mine.mjs';
   const test = 'test -w echo --bin mine.mjs --node-count 1 --time-limit 1 --watch'.split(' ');
-  const { child, end } = lab.start([...test, build], 'built');
+  const { child, end } = cli.start([...test, build], 'built');
   let text = '';
   child.stdout?.on('data', (chunk) => (text += chunk));
   const waitForOutput = (pattern: RegExp) => eventually(async () => expect(text).toMatch(pattern));

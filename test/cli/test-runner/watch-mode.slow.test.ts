@@ -4,23 +4,23 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
-import { createLab, labBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const echo = readFileSync(join(import.meta.dirname, '../../../machines/echo/echo.ts'), 'utf8');
 const command = 'test -w echo --bin mine.ts --node-count 1 --time-limit 1 --watch'.split(' ');
 
 /** Creates a directory that contains an echo node, and returns the path of the node's file. */
 function writeNode(folder: string): string {
-  mkdirSync(join(lab.folder, folder));
-  const file = join(lab.folder, folder, 'mine.ts');
+  mkdirSync(join(cli.folder, folder));
+  const file = join(cli.folder, folder, 'mine.ts');
   writeFileSync(file, echo);
   return file;
 }
 
 it('maelstate test --watch reruns the test on each file change until Ctrl-C', async () => {
   const file = writeNode('changing');
-  const { child, end } = lab.start(command, 'changing');
+  const { child, end } = cli.start(command, 'changing');
   let text = '';
   child.stdout?.on('data', (chunk) => (text += chunk));
   const waitForOutput = (pattern: RegExp) => eventually(async () => expect(text).toMatch(pattern));
@@ -35,8 +35,8 @@ it('maelstate test --watch reruns the test on each file change until Ctrl-C', as
 
 it('maelstate test --watch exits when it cannot save results', async () => {
   writeNode('full');
-  writeFileSync(join(lab.folder, 'full/store'), 'a file in place of the store directory');
-  const { child, end } = lab.start(command, 'full');
+  writeFileSync(join(cli.folder, 'full/store'), 'a file in place of the store directory');
+  const { child, end } = cli.start(command, 'full');
   const timer = setTimeout(() => child.kill('SIGKILL'), 20_000);
   const { status, stderr } = await end;
   clearTimeout(timer);
@@ -46,14 +46,14 @@ it('maelstate test --watch exits when it cannot save results', async () => {
 
 it('maelstate test --watch continues after an imported directory is renamed', async () => {
   const file = writeNode('moving');
-  const [before, after] = [join(lab.folder, 'moving/old'), join(lab.folder, 'moving/new')];
+  const [before, after] = [join(cli.folder, 'moving/old'), join(cli.folder, 'moving/new')];
   mkdirSync(before);
   writeFileSync(join(before, 'setup.ts'), 'globalThis.isReady = true;');
   writeFileSync(file, `import './old/setup.ts';\n${echo}`);
   const build = 'build mine.ts -o built.cjs';
-  await lab.start(build.split(' '), 'moving').end;
-  const args = [...command.with(4, 'built.cjs'), `'${labBin}' ${build}`];
-  const { child, end } = lab.start(args, 'moving');
+  await cli.start(build.split(' '), 'moving').end;
+  const args = [...command.with(4, 'built.cjs'), `'${cliBin}' ${build}`];
+  const { child, end } = cli.start(args, 'moving');
   let text = '';
   child.stdout?.on('data', (chunk) => (text += chunk));
   await eventually(async () => expect(text).toMatch(/^VALID /));
@@ -66,12 +66,12 @@ it('maelstate test --watch continues after an imported directory is renamed', as
 
 it('maelstate test --watch follows imports, even if they are broken at first', async () => {
   const file = writeNode('importing');
-  const [helper, settings] = [join(file, '../lib/helper.ts'), join(lab.folder, 'settings.json')];
+  const [helper, settings] = [join(file, '../lib/helper.ts'), join(cli.folder, 'settings.json')];
   mkdirSync(join(helper, '..'));
   writeFileSync(helper, 'not TypeScript');
   writeFileSync(settings, '{}');
   writeFileSync(file, `import './lib/helper.ts';\n${echo}`);
-  const { child, end } = lab.start(command, 'importing');
+  const { child, end } = cli.start(command, 'importing');
   let text = '';
   child.stdout?.on('data', (chunk) => (text += chunk));
   const waitForOutput = (pattern: RegExp) => eventually(async () => expect(text).toMatch(pattern));
@@ -90,7 +90,7 @@ it('maelstate test --watch ignores an imported JSON file that the node writes', 
   const save = `import fs from 'node:fs'; import state from './state.json';
     fs.writeFileSync('state.json', JSON.stringify(state));`;
   writeFileSync(file, `${save}\n${echo}`);
-  const { child, end } = lab.start([...command, '--simulate'], 'saving');
+  const { child, end } = cli.start([...command, '--simulate'], 'saving');
   await once(child.stdout!, 'data');
   await pause(3000);
   child.kill('SIGINT');
@@ -109,18 +109,18 @@ it.each(['out', 'lib', 'lib/setup.ts'])(
       for (const [name, source] of Object.entries(files).filter(([path]) =>
         path.startsWith(prefix),
       )) {
-        mkdirSync(join(lab.folder, project, name, '..'), { recursive: true });
-        writeFileSync(join(lab.folder, project, name), source);
+        mkdirSync(join(cli.folder, project, name, '..'), { recursive: true });
+        writeFileSync(join(cli.folder, project, name), source);
       }
     };
     write('');
-    const { child, end } = lab.start(command.with(4, 'out/mine.ts'), project);
+    const { child, end } = cli.start(command.with(4, 'out/mine.ts'), project);
     let text = '';
     child.stdout?.on('data', (chunk) => (text += chunk));
     const waitForOutput = (pattern: RegExp) =>
       eventually(async () => expect(text).toMatch(pattern));
     await waitForOutput(/^VALID /);
-    rmSync(join(lab.folder, project, deleted), { recursive: true });
+    rmSync(join(cli.folder, project, deleted), { recursive: true });
     await waitForOutput(/\.ts/);
     write(deleted);
     await waitForOutput(/\nVALID /);
@@ -131,10 +131,10 @@ it.each(['out', 'lib', 'lib/setup.ts'])(
 
 it('maelstate test --watch reloads a workload and its settings when one of its imports changes', async () => {
   writeNode('workload');
-  const limit = join(lab.folder, 'limit.ts');
+  const limit = join(cli.folder, 'limit.ts');
   writeFileSync(limit, 'export default 1000;');
   writeFileSync(
-    join(lab.folder, 'workload/own.mjs'),
+    join(cli.folder, 'workload/own.mjs'),
     `import { defineWorkload, oneRequest, replyOf, Suspicion, Type } from 'maelstate/workload';
     import limit from '../limit.ts';
     export default defineWorkload({
@@ -151,7 +151,7 @@ it('maelstate test --watch reloads a workload and its settings when one of its i
       },
     });`,
   );
-  const { child, end } = lab.start([...command.with(2, './own.mjs'), '--simulate'], 'workload');
+  const { child, end } = cli.start([...command.with(2, './own.mjs'), '--simulate'], 'workload');
   let text = '';
   child.stdout?.on('data', (chunk) => (text += chunk));
   await eventually(async () => expect(text).toMatch(/^VALID /));
@@ -164,19 +164,19 @@ it('maelstate test --watch reloads a workload and its settings when one of its i
 it('maelstate test --watch runs --test-count tests, and warns of instant services', async () => {
   const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
   const args = `test -w g-counter --bin ${counter} --simulate --time-limit 5 --seed 1 --test-count 2 --watch`;
-  const { child, end } = lab.start(args.split(' '), 'count');
+  const { child, end } = cli.start(args.split(' '), 'count');
   await once(child.stdout!, 'data');
   child.kill('SIGINT');
   expect((await end).stdout).toMatch(/^VALID [^]* --latency 5/);
-  const runs = readdirSync(join(lab.folder, 'count/store/g-counter'));
+  const runs = readdirSync(join(cli.folder, 'count/store/g-counter'));
   expect(runs.filter((name) => name !== 'latest')).toHaveLength(2);
 });
 
 it('maelstate test --watch exits on Ctrl-C during a simulation', async () => {
   writeNode('interrupted');
   const args = [...command.with(8, '600'), '--simulate', '--speed', '1', '--rate', '500'];
-  const { child, end } = lab.start(args, 'interrupted');
-  await lab.untilUnderWay('interrupted');
+  const { child, end } = cli.start(args, 'interrupted');
+  await cli.untilUnderWay('interrupted');
   child.kill('SIGINT');
   expect(await end).toMatchObject({ status: 0 });
 });

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { createLab, echoBin, labBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, echoBin, cliBin } from '../../support/processes/cli-runner.ts';
 
-const { folder, runShell } = createLab();
+const { folder, runShell } = createCliRunner();
 
 // Imitates Windows, which has neither process groups nor SIGSTOP.
 writeFileSync(
@@ -20,7 +20,7 @@ writeFileSync(
 
 const runTest = (flags: string) =>
   runShell(
-    `node -r ./windows.cjs '${labBin}' test -w echo --bin '${echoBin}' --node-count 1 --time-limit 1 ${flags}`,
+    `node -r ./windows.cjs '${cliBin}' test -w echo --bin '${echoBin}' --node-count 1 --time-limit 1 ${flags}`,
   );
 
 test('on Windows, the pause fault is rejected unless the test is simulated', async () => {

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const { folder } = createLab();
+const { folder } = createCliRunner();
 
 /** Runs `test:maelstrom` with a shell script in place of Maelstrom. */
 function compare(script: string, ...selectors: string[]) {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from '@jest/globals';
 import { redactPaths } from '../../../src/harness/report/redact-paths.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
 const savedRun = {
   cwd: '/home/ada/my project',
@@ -26,7 +26,7 @@ it.each([
   expect(redactPaths({ lines: [text] }, [savedRun])).toEqual({ lines: [expected] });
 });
 
-const { folder, run } = createLab();
+const { folder, run } = createCliRunner();
 
 it('keeps the working directory and the installation directory out of a report', async () => {
   writeFileSync(

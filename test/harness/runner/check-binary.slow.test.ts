@@ -8,7 +8,7 @@ import { checkBinary } from '../../../src/harness/runner/check-binary.ts';
 import { completeOptions } from '../../../src/harness/runner/test-options.ts';
 import { TestRun } from '../../../src/harness/runner/test-run.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { echoBin, faultyBin } from '../../support/processes/lab-process.ts';
+import { echoBin, faultyBin } from '../../support/processes/cli-runner.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'preflight-'));

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { createDirectPythonEnv } from '../../support/processes/python.ts';
 import { some } from '../../support/runs.ts';
 
-const lab = createLab(createDirectPythonEnv());
+const cli = createCliRunner(createDirectPythonEnv());
 const node = join(import.meta.dirname, '../nodes/python/odd.py');
 
 const broadcast = '-w broadcast --node-count 2 --time-limit 3 --rate 20 --quiet-time 1';
@@ -63,7 +63,7 @@ it.concurrent.each(some(cases, 3))(
   'a node with the %s variant (%s) results in exit code %d',
   async (kind, test, status, expectedOutput) => {
     const args = `test --bin ${node} ${test} -- ${kind}`.split(' ');
-    const run = await lab.run(args, kind);
+    const run = await cli.run(args, kind);
     expect(run.stdout).toMatch(expectedOutput);
     expect(run.status).toBe(status);
   },

@@ -1,12 +1,12 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab, labBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../../support/processes/cli-runner.ts';
 import { createDirectPythonEnv } from '../../support/processes/python.ts';
 import { some } from '../../support/runs.ts';
 
-const lab = createLab(createDirectPythonEnv());
-cpSync(join(import.meta.dirname, '../nodes/python'), lab.folder, { recursive: true });
+const cli = createCliRunner(createDirectPythonEnv());
+cpSync(join(import.meta.dirname, '../nodes/python'), cli.folder, { recursive: true });
 
 /** The code in broadcast.py that handles a new value. */
 const broadcastHandlerCode = `        if m not in values:
@@ -56,9 +56,9 @@ const bugs: Record<string, [node: string, find: string, replacement: string]> = 
 };
 
 for (const [name, [node, find, replacement]] of Object.entries(bugs)) {
-  const source = readFileSync(join(lab.folder, `${node}.py`), 'utf8');
+  const source = readFileSync(join(cli.folder, `${node}.py`), 'utf8');
   if (!source.includes(find)) throw new Error(`${node}.py does not contain ${find}`);
-  writeFileSync(join(lab.folder, `${name}.py`), source.replace(find, replacement), { mode: 0o755 });
+  writeFileSync(join(cli.folder, `${name}.py`), source.replace(find, replacement), { mode: 0o755 });
 }
 
 const broadcast = '-w broadcast --node-count 5 --time-limit 3 --rate 10';
@@ -105,8 +105,8 @@ it.concurrent.each(some(cases, 2))(
   '%s.py (%s) is %s, as in Maelstrom',
   async (node, test, verdict, expectedOutput) => {
     // PYTHONUNBUFFERED would hide a missing flush, which is a common beginner's bug.
-    const command = `env -u PYTHONUNBUFFERED ${labBin} test --bin ../${node}.py --node-count 3 ${test}`;
-    const { status, stdout } = await lab.runShell(command, `in ${node} ${test.length}`);
+    const command = `env -u PYTHONUNBUFFERED ${cliBin} test --bin ../${node}.py --node-count 3 ${test}`;
+    const { status, stdout } = await cli.runShell(command, `in ${node} ${test.length}`);
     expect(stdout).toMatch(expectedOutput);
     expect(status).toBe(verdict === 'valid' ? 0 : 1);
   },
@@ -114,7 +114,7 @@ it.concurrent.each(some(cases, 2))(
 
 it.concurrent('forwards_for_ever.py fails challenge 3b', async () => {
   const command = 'challenge 3b --bin ../forwards_for_ever.py --time-limit 3 --seed 1';
-  const { status, stdout } = await lab.run(command.split(' '), 'loop');
+  const { status, stdout } = await cli.run(command.split(' '), 'loop');
   expect(stdout).toMatch(/n\d sent \d+ duplicate messages to n\d within one second/);
   expect(status).toBe(1);
 });

@@ -2,7 +2,7 @@
 // end. Each node is correct or wrong by construction.
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { createDirectPythonEnv } from '../../support/processes/python.ts';
 import { some } from '../../support/runs.ts';
 
@@ -130,7 +130,7 @@ const rows = [...requiredRows, ...some(selectCoveringRows(), 4)].map((row, index
   seed: Number(process.env.SEED ?? 1) + index,
 }));
 
-const lab = createLab(createDirectPythonEnv());
+const cli = createCliRunner(createDirectPythonEnv());
 
 function runRow({ node, service, latency, fault, mode, ending, seed }: (typeof rows)[number]) {
   const { file, workload, bug } = NODES[node]!;
@@ -144,7 +144,7 @@ function runRow({ node, service, latency, fault, mode, ending, seed }: (typeof r
     fault === 'kill' && mode === 'real' && '--nemesis-interval 3 --time-limit 10',
     mode === 'simulated' && (ending === 'interrupt' ? '--simulate --speed 1' : '--simulate'),
   ].flatMap((text) => (text ? text.split(' ') : []));
-  const { child, end } = lab.start(
+  const { child, end } = cli.start(
     ['test', '--bin', join(import.meta.dirname, '../nodes/services', file), ...flags],
     String(seed),
     { SERVICE: service, BUG: bug, ENDING: ending },

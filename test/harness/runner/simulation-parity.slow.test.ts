@@ -5,10 +5,10 @@ import type { AnyStateMachine } from 'xstate';
 import keptMessage from '../../support/charts/impure/kept-message.ts';
 import lateAnswer from '../../support/charts/impure/late-answer.ts';
 import nowAndThen from '../../support/charts/impure/now-and-then.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { isThorough, runs } from '../../support/runs.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const charts = join(import.meta.dirname, '../../support/charts/impure');
 const listSeeds = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
 
@@ -33,7 +33,7 @@ async function isValidAsProcesses({ id }: AnyStateMachine, workload: string, see
   const command = `test -w ${workload} --node-count 3 --time-limit 2 --rate 10 --seed ${seed}`;
   const quiet = workload === 'echo' ? [] : ['--quiet-time', '1'];
   const args = [...command.split(' '), ...quiet, '--bin', join(charts, `${id}.ts`)];
-  const { stdout, stderr } = await lab.run(args, `${id}-${seed}`);
+  const { stdout, stderr } = await cli.run(args, `${id}-${seed}`);
   const [, verdict] = /^(VALID|INVALID)\b/m.exec(stdout) ?? [];
   if (!verdict) throw new Error(`The output has no verdict:\n${stdout}${stderr}`);
   return verdict === 'VALID';

@@ -2,12 +2,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { play, simulate, verify } from 'maelstate/testing';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import lockNode from './custom/lock-node.ts';
 import lockWorkload from './custom/lock.ts';
 import { some } from '../../support/runs.ts';
 
-const { folder, run } = createLab();
+const { folder, run } = createCliRunner();
 const customDirectory = join(import.meta.dirname, 'custom');
 const workload = join(customDirectory, 'lock.ts');
 const load = ['--rate', '50', '--time-limit', '2', '--seed', '1'];

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { isThorough } from '../../support/runs.ts';
 
-const { run } = createLab();
+const { run } = createCliRunner();
 const nodes = join(import.meta.dirname, '../nodes');
 
 /** A workload, a node, the bug that the node simulates, and the expected exit code and output. */

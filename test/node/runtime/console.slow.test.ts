@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from '@jest/globals';
-import { labBin } from '../../support/processes/lab-process.ts';
+import { cliBin } from '../../support/processes/cli-runner.ts';
 import { NodeProcess } from '../../support/processes/node-process.ts';
 
 const directory = mkdtempSync(join(import.meta.dirname, 'console-'));
@@ -19,7 +19,7 @@ export default setup({ schemas: defineProtocol({ go: request() }) }).createMachi
   on: { go: { actions: [() => console.log('it goes'), reply()] } },
 });`,
   );
-  execFileSync(labBin, ['build', module, '-o', file]);
+  execFileSync(cliBin, ['build', module, '-o', file]);
   const node = new NodeProcess([], {}, file);
   await node.init();
   expect(await node.ask({ type: 'go' })).toMatchObject({ type: 'go_ok' });
@@ -40,7 +40,7 @@ export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, {
   );
   const options = ['--simulate', '--node-count', '1', '--time-limit', '2'];
   const args = ['test', '-w', 'echo', '--bin', module, ...options];
-  expect(String(execFileSync(labBin, args, { cwd: directory }))).not.toMatch(/it goes|on: 8/);
+  expect(String(execFileSync(cliBin, args, { cwd: directory }))).not.toMatch(/it goes|on: 8/);
   const log = readFileSync(join(directory, 'store/latest/node-logs/n0.log'), 'utf8');
   expect(log).toMatch(/^it goes 7\n\{ on: 8 \}\n/);
 });

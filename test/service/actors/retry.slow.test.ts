@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { connect } from '../../../src/service/client/connect.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 let node: ServiceProcess | undefined;
 afterAll(() => node?.end());
 
 test('the status command lists failed actors, and the retry command resumes one or all of them', async () => {
-  const file = join(lab.folder, 'bank.mjs');
-  const bankOpenFile = join(lab.folder, 'open');
+  const file = join(cli.folder, 'bank.mjs');
+  const bankOpenFile = join(cli.folder, 'open');
   writeFileSync(
     file,
     `import { existsSync } from 'node:fs';
@@ -30,10 +30,10 @@ export default createMachine({ id: 'order', initial: 'paying', states: { paying,
   await Promise.all(ids.map((id) => orders.start(id)));
   for (const id of ids) while ((await orders.get(id)).status === 'active');
 
-  const status = await lab.run(['status', '--address', address]);
+  const status = await cli.run(['status', '--address', address]);
   expect(status.stdout).toContain('error   out of order\nand 2 more\n');
   writeFileSync(bankOpenFile, '');
-  const retry = (...args: string[]) => lab.run(['retry', ...args, '--address', address]);
+  const retry = (...args: string[]) => cli.run(['retry', ...args, '--address', address]);
   expect(await retry('o3')).toMatchObject({ status: 0, stdout: 'Failed actors resumed: 1 of 1\n' });
   expect(await retry('o3')).toMatchObject({
     status: 1,

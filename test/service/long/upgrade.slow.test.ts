@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { describeOnNats } from '../../support/nats/nats-server.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { LiveCluster } from './cluster.ts';
 import { findLinearizabilityViolations, MAX_PAUSE_MS, startRegisterLoad } from './load.ts';
 
 const service = join(import.meta.dirname, 'kv.ts');
 
 describeOnNats('a cluster under load', () => {
-  const lab = createLab();
+  const cli = createCliRunner();
   let cluster: LiveCluster;
   afterAll(() => cluster.end());
 
@@ -16,7 +16,7 @@ describeOnNats('a cluster under load', () => {
     cluster = await LiveCluster.begin('years');
     const clusterArgs = ['--nats', cluster.server.url, '--cluster', cluster.name];
     const run = async (...args: string[]) => {
-      const { status, stdout, stderr } = await lab.run([...args, ...clusterArgs]);
+      const { status, stdout, stderr } = await cli.run([...args, ...clusterArgs]);
       // The command may print progress to stderr.
       expect([args, status, stderr]).toEqual([args, 0, expect.any(String)]);
       return stdout;
@@ -73,7 +73,7 @@ describeOnNats('a cluster under load', () => {
 
     const fresh = ['m0', 'm1', 'm2'];
     clusterArgs[3] = 'fresh';
-    const saved = join(lab.folder, 'saved');
+    const saved = join(cli.folder, 'saved');
     const nodes = fresh.map((id) => {
       return cluster.start(service, id, fresh, '--cluster', 'fresh', '--restore', saved);
     });

@@ -8,22 +8,22 @@ import type { account } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { PostgresServer } from '../../support/postgres/postgres-server.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
 /** More than two pages of the statements that restore and load the state. */
 const ACTORS = 2100;
 
 const env = { ...process.env };
-const lab = createLab(env);
+const cli = createCliRunner(env);
 const { run } = createCommandLine();
-const file = join(lab.folder, 'account.ts');
+const file = join(cli.folder, 'account.ts');
 const source = join(import.meta.dirname, '../../support/postgres/account.ts');
 writeFileSync(file, `export { account as default } from ${JSON.stringify(source)};`);
 
 async function startService(...args: string[]) {
   const port = await findFreePort();
   const address = `http://127.0.0.1:${port}`;
-  const { child, end } = lab.start(['run', file, '--port', String(port), ...args]);
+  const { child, end } = cli.start(['run', file, '--port', String(port), ...args]);
   await eventually(async () => expect((await fetch(`${address}/ready`)).status).toBe(200));
   const client = await connect<typeof account>('account', { address, patienceMs: 30_000 });
   const stop = async () => {

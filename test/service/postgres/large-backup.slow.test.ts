@@ -16,7 +16,7 @@ import { account } from '../../support/postgres/account.ts';
 import { addOldKeys, copyActors } from '../../support/postgres/copy-actors.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { PostgresServer } from '../../support/postgres/postgres-server.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { runs } from '../../support/runs.ts';
 
 const HEAP_MB = 64;
@@ -25,7 +25,7 @@ const NOTE = 'x'.repeat(100_000);
 const COPIES = runs(1300, 6000);
 const TIMEOUT_MS = 900_000;
 
-const cli = createLab({ ...process.env, NODE_OPTIONS: `--max-old-space-size=${HEAP_MB}` });
+const cli = createCliRunner({ ...process.env, NODE_OPTIONS: `--max-old-space-size=${HEAP_MB}` });
 
 test(
   'a backup that exceeds the string limit has a format that only streams can read',

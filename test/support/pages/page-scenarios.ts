@@ -6,8 +6,8 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { parseScenario } from '../../../src/harness/stepper/step.ts';
 import { encodeBranches } from '../../../src/harness/player/branches.ts';
-import { readInspectorUrl } from '../processes/lab-inspect.ts';
-import { type createLab, labBin } from '../processes/lab-process.ts';
+import { readInspectorUrl } from '../processes/inspector-url.ts';
+import { type createCliRunner, cliBin } from '../processes/cli-runner.ts';
 import { some } from '../runs.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -95,7 +95,7 @@ export interface PageScenario {
 }
 
 /** Returns a scenario for every page. Runs and servers are created on first use and then shared. */
-export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScenario[] {
+export function createPageScenarios(cli: ReturnType<typeof createCliRunner>): PageScenario[] {
   const cache = new Map<string, Promise<string>>();
   /** Creates a shared resource, or returns the cached promise for it. */
   const once = (name: string, make: () => Promise<string>): Promise<string> => {
@@ -104,7 +104,7 @@ export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScen
     return promise;
   };
   const write = (name: string, text: string, mode = 0o644) =>
-    writeFileSync(join(lab.folder, name), text, { mode });
+    writeFileSync(join(cli.folder, name), text, { mode });
   write('order.ts', order);
   write('shop.ts', shop);
   write('invoice.ts', invoice);
@@ -112,10 +112,10 @@ export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScen
 
   const getReportUrl = (name: keyof typeof runs) =>
     once(name, async () => {
-      const { stdout, stderr } = await lab.run(`test ${load} -w ${runs[name]}`.split(' '));
+      const { stdout, stderr } = await cli.run(`test ${load} -w ${runs[name]}`.split(' '));
       const report = /report {2}(.+\.html)/.exec(stdout)?.[1];
       if (!report) throw new Error(`no report:\n${stdout}${stderr}`);
-      return pathToFileURL(join(lab.folder, report)).href;
+      return pathToFileURL(join(cli.folder, report)).href;
     });
   const reports = (Object.keys(runs) as (keyof typeof runs)[]).map((name): PageScenario => ({
     name: `report (${name})`,
@@ -131,13 +131,13 @@ export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScen
   const startInspector = () =>
     once('inspector', async () => {
       const command = `test -w broadcast --bin ${root}/bin/broadcast --node-count 10 --time-limit 2`;
-      await lab.run([...command.split(' '), '--simulate', '--inspect']);
-      return readInspectorUrl(lab.start(['inspect', 'store/latest', '--port', '0']));
+      await cli.run([...command.split(' '), '--simulate', '--inspect']);
+      return readInspectorUrl(cli.start(['inspect', 'store/latest', '--port', '0']));
     });
   /** Starts a service with both running and failed orders, and returns its address. */
   const startService = () =>
     once('service', async () => {
-      const { child } = lab.start(['run', 'shop.ts', '--port', '0']);
+      const { child } = cli.start(['run', 'shop.ts', '--port', '0']);
       let address: string | undefined;
       while (address === undefined) {
         const [chunk] = await onceOf(child.stderr as NodeJS.ReadableStream, 'data');
@@ -151,21 +151,21 @@ export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScen
     });
   const buildPlayer = (workload: string, bin: string) =>
     once(bin, async () => {
-      await lab.run(['play', '-w', workload, '--bin', bin, '-o', `play-${workload}.html`]);
-      return pathToFileURL(join(lab.folder, `play-${workload}.html`)).href;
+      await cli.run(['play', '-w', workload, '--bin', bin, '-o', `play-${workload}.html`]);
+      return pathToFileURL(join(cli.folder, `play-${workload}.html`)).href;
     });
   const createDiagramScenario = (name: string, file: string, ...flags: string[]): PageScenario => ({
     name: `diagram of ${name}`,
     async *visit(page) {
-      const cwd = lab.folder;
-      const svg = execFileSync(labBin, ['diagram', file, ...flags], { cwd, encoding: 'utf8' });
+      const cwd = cli.folder;
+      const svg = execFileSync(cliBin, ['diagram', file, ...flags], { cwd, encoding: 'utf8' });
       write('diagram.svg', svg);
       const image = '<img src="diagram.svg" alt="A statechart" style="max-width: 100%">';
       write(
         'diagram.html',
         `<!doctype html><html lang="en"><title>Diagram</title><meta name="color-scheme" content="light dark"><main><h1>${name}</h1>${image}</main>`,
       );
-      await page.goto(pathToFileURL(join(lab.folder, 'diagram.html')).href);
+      await page.goto(pathToFileURL(join(cli.folder, 'diagram.html')).href);
       yield;
     },
   });
@@ -181,15 +181,15 @@ export function createPageScenarios(lab: ReturnType<typeof createLab>): PageScen
           gossip.replace('union(context.messages, event.body.known)', 'event.body.known'),
         );
         const test = (bin: string) =>
-          lab.run(
+          cli.run(
             `test ${load} -w broadcast --bin ${bin} --simulate --nemesis partition`.split(' '),
           );
         await test(`${root}/machines/simple-gossip/simple-gossip.ts`);
-        const before = realpathSync(join(lab.folder, 'store/latest'));
+        const before = realpathSync(join(cli.folder, 'store/latest'));
         await test('forgetful.ts');
-        const { stdout } = await lab.run(['report', before, 'store/latest']);
+        const { stdout } = await cli.run(['report', before, 'store/latest']);
         await page.goto(
-          pathToFileURL(join(lab.folder, stdout.trim().split('\n').at(-1) ?? '')).href,
+          pathToFileURL(join(cli.folder, stdout.trim().split('\n').at(-1) ?? '')).href,
         );
         await page
           .getByText(/Then n\d sends .*gossip.* to n\d in both runs, but the contents differ/)

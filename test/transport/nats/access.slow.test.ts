@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import { connectToNats } from '../../../src/transport/nats/connect-to-nats.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
-import { createLab, labBin } from '../../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../../support/processes/cli-runner.ts';
 
 const echo = join(import.meta.dirname, '../../../bin/echo');
 const writeCredentials = join(import.meta.dirname, '../../support/nats/write-credentials.mjs');
@@ -22,7 +22,7 @@ describeOnNats('NATS authentication', () => {
   const directory = mkdtempSync(join(tmpdir(), 'access-'));
   const [key, ca] = [join(directory, 'key.pem'), join(directory, 'ca.pem')];
   const password = 'open-sesame';
-  const lab = createLab();
+  const cli = createCliRunner();
   const originalEnv = { ...process.env };
   let server: NatsServer;
 
@@ -110,7 +110,7 @@ describeOnNats('NATS authentication', () => {
     execFileSync(process.execPath, [writeCredentials, directory]);
     const other = await NatsServer.start('--config', join(directory, 'server.conf'));
     const runRequest = (variables: string) =>
-      lab.runShell(`${variables} ${labBin} ask holders --nats ${other.url}`);
+      cli.runShell(`${variables} ${cliBin} ask holders --nats ${other.url}`);
     // An authenticated client gets node-not-found, because no service is running.
     expect((await runRequest('')).stderr).toMatch(/authoriz/i);
     expect((await runRequest(`NATS_CREDS=${directory}/ann.creds`)).stderr).toMatch(
@@ -139,16 +139,16 @@ describeOnNats('NATS authentication', () => {
   test('does not expose the password in the process list, output, or saved run', async () => {
     const variables = `NATS_USER=ann\nNATS_PASSWORD=${password}\nNATS_CA=${ca}\n`;
     writeFileSync(join(directory, 'variables'), variables);
-    const command = `${labBin} test -w echo --nats ${server.url} --bin ${echo} --node-count 1 --time-limit 2`;
-    const run = lab.runShell(`set -a; . ${directory}/variables; exec ${command}`, 'run');
-    await lab.untilUnderWay('run');
+    const command = `${cliBin} test -w echo --nats ${server.url} --bin ${echo} --node-count 1 --time-limit 2`;
+    const run = cli.runShell(`set -a; . ${directory}/variables; exec ${command}`, 'run');
+    await cli.untilUnderWay('run');
     const processes = execFileSync('ps', ['-Aww', '-o', 'args='], { encoding: 'utf8' }).split('\n');
     const testProcesses = processes.filter((line) => line.includes(`--nats ${server.url}`));
     const { stdout, stderr, status } = await run;
     expect(stdout).toMatch(/^VALID/m);
     expect(status).toBe(0);
-    const files = readdirSync(lab.folder, { recursive: true, encoding: 'utf8' })
-      .map((name) => join(lab.folder, name))
+    const files = readdirSync(cli.folder, { recursive: true, encoding: 'utf8' })
+      .map((name) => join(cli.folder, name))
       .filter((file) => statSync(file).isFile());
     expect(testProcesses.length).toBeGreaterThan(1); // the harness and the node
     expect(files.length).toBeGreaterThan(3);

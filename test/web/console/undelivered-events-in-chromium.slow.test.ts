@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 /** An order that sends another order an event type that the machine doesn't define. */
 const orderSource = `import { actorRef } from 'maelstate/client';
@@ -20,8 +20,8 @@ export default createMachine({
 
 /** Starts the order service and returns its address. */
 function startService(): Promise<string> {
-  writeFileSync(join(lab.folder, 'order.ts'), orderSource);
-  const { child, end } = lab.start(['run', 'order.ts', '--port', '0']);
+  writeFileSync(join(cli.folder, 'order.ts'), orderSource);
+  const { child, end } = cli.start(['run', 'order.ts', '--port', '0']);
   return new Promise((resolve, reject) => {
     child.stderr?.on('data', (chunk) => {
       const [address] = /http:[/.\d]+:\d+/.exec(String(chunk)) ?? [];

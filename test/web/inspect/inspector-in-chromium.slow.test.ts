@@ -3,10 +3,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import type { Browser, Page } from 'playwright-core';
 import { WebSocket } from 'ws';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { readInspectorUrl } from '../../support/processes/lab-inspect.ts';
-import { createLab, type StartedLab } from '../../support/processes/lab-process.ts';
+import { readInspectorUrl } from '../../support/processes/inspector-url.ts';
+import { createCliRunner, type StartedCli } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const bin = join(import.meta.dirname, '../../../bin/simple-gossip');
 const describeInChromium = chromiumPath ? describe : describe.skip;
 
@@ -16,8 +16,8 @@ const htmlPayload = '<img src=x onerror=alert(1)>';
 describeInChromium('the inspector in Chromium', () => {
   let browser: Browser;
   let page: Page;
-  let server: StartedLab;
-  let run: StartedLab;
+  let server: StartedCli;
+  let run: StartedCli;
   let address: string;
   const pageErrors: string[] = [];
 
@@ -52,7 +52,7 @@ describeInChromium('the inspector in Chromium', () => {
   }
 
   beforeAll(async () => {
-    server = lab.start(['inspect', '--port', '0']);
+    server = cli.start(['inspect', '--port', '0']);
     address = await readInspectorUrl(server);
     browser = await launchChromium();
     page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
@@ -68,7 +68,7 @@ describeInChromium('the inspector in Chromium', () => {
     await open(address);
     const test = ['test', '-w', 'broadcast', '--bin', bin, '--node-count', '5'];
     const load = ['--time-limit', '300', '--rate', '20', '--latency', '20'];
-    run = lab.start([...test, ...load, `--inspect=${inspectAddress()}`]);
+    run = cli.start([...test, ...load, `--inspect=${inspectAddress()}`]);
   });
 
   afterEach(() => {
@@ -322,7 +322,7 @@ describeInChromium('the inspector in Chromium', () => {
   });
 
   it('shows loading progress and then plays a saved run', async () => {
-    const saved = lab.start(['inspect', 'store/latest', '--port', '0']);
+    const saved = cli.start(['inspect', 'store/latest', '--port', '0']);
     await page.addInitScript(() => {
       const statuses = new Set<string>();
       Object.assign(globalThis, { statuses });

@@ -5,14 +5,14 @@ import { describe, expect, it } from '@jest/globals';
 import { Recording } from '../../../src/web/inspect/recording/recording.ts';
 import { ReorderBuffer } from '../../../src/web/inspect/recording/reorder-buffer.ts';
 import { findFreePort } from '../../support/free-port.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { some } from '../../support/runs.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const machines = join(import.meta.dirname, '../../../machines');
 
 // It forwards the client's body, which has a `msg_id` already, and times out before slow replies.
-const awaiting = join(lab.folder, 'awaiting.ts');
+const awaiting = join(cli.folder, 'awaiting.ts');
 writeFileSync(
   awaiting,
   `import { call, defineProtocol, Json, reply, request, rpc } from 'maelstate';
@@ -48,13 +48,13 @@ async function record([workload, bin]: readonly [string, string], flags: string)
   const options = `--node-count 3 --time-limit 3 --rate 10 --seed 2 ${flags}`.trim().split(' ');
   if (workload !== 'echo') options.push('--quiet-time', '2');
   const inspect = `--inspect=ws://127.0.0.1:${await findFreePort()}`;
-  const { stdout, stderr } = await lab.run(
+  const { stdout, stderr } = await cli.run(
     ['test', '-w', workload, '--bin', bin, inspect, ...options],
     name,
   );
   expect(stdout + stderr).toContain('inspection.ndjson');
   const read = (file: string) =>
-    readFileSync(join(lab.folder, name, 'store/latest', file), 'utf8')
+    readFileSync(join(cli.folder, name, 'store/latest', file), 'utf8')
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line));

@@ -5,17 +5,17 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { StatelyInspectionEvent } from '@statelyai/inspect';
 import type { Browser } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { readInspectorUrl } from '../../support/processes/lab-inspect.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { readInspectorUrl } from '../../support/processes/inspector-url.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { NodeProcess } from '../../support/processes/node-process.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const describeInChromium = chromiumPath ? describe : describe.skip;
 
 /** Bundles the fake hosted inspector and returns its script. */
 function buildReceiver(): string {
   const root = join(import.meta.dirname, '../../..');
-  const file = join(lab.folder, 'receiver.js');
+  const file = join(cli.folder, 'receiver.js');
   const source = join(root, 'test/support/pages/stately-receiver.ts');
   const options = ['--file', file, '--format', 'iife', '--platform', 'browser'];
   spawnSync(join(root, 'node_modules/.bin/rolldown'), [source, ...options], { cwd: root });
@@ -35,7 +35,7 @@ describeInChromium('forwarding to the Stately inspector', () => {
   });
 
   it('opens the inspector in a new window and forwards events with --forward', async () => {
-    const address = await readInspectorUrl(lab.start(['inspect', '--port', '0', '--forward']));
+    const address = await readInspectorUrl(cli.start(['inspect', '--port', '0', '--forward']));
     node = new NodeProcess([`--inspect=${new URL('/', address.replace('http', 'ws')).href}`]);
     await node.init();
     const context = await browser.newContext();
@@ -68,7 +68,7 @@ describeInChromium('forwarding to the Stately inspector', () => {
   });
 
   it('hides the button without --forward', async () => {
-    const address = await readInspectorUrl(lab.start(['inspect', '--port', '0']));
+    const address = await readInspectorUrl(cli.start(['inspect', '--port', '0']));
     const page = await browser.newPage();
     await page.goto(address);
     await page.locator('.time').waitFor();

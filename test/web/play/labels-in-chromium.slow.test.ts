@@ -3,11 +3,11 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { some } from '../../support/runs.ts';
 import { findLabelOverlaps } from './overlaps.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const machines = join(import.meta.dirname, '../../../machines');
 
 /** An extra scenario in which the leader of seven nodes has many messages in flight. */
@@ -34,9 +34,9 @@ const sevenNodeScenario = '6|start+7;pass+50;deliver;ask+n0+write+x+7;deliver;pa
   )(
     'do not overlap in any step of any scenario (%s, %s, %d × %d px, large: %s)',
     async (node, workload, width, height, isLarge) => {
-      const file = join(lab.folder, `${node}.html`);
+      const file = join(cli.folder, `${node}.html`);
       const bin = join(machines, node, `${node}.ts`);
-      await lab.run(['play', '-w', workload, '--bin', bin, '-o', file]);
+      await cli.run(['play', '-w', workload, '--bin', bin, '-o', file]);
       const viewport = { width, height };
       const page = await browser.newPage({ viewport, reducedMotion: 'reduce' });
       await page.goto(

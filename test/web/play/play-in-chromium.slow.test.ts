@@ -8,9 +8,9 @@ import { waitUntil } from '../../support/wait-until.ts';
 import gossip from '../../../machines/simple-gossip/simple-gossip.ts';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
 import { runGeneratedTest } from '../../support/pages/run-generated-test.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const machines = join(import.meta.dirname, '../../../machines');
 
 const describeInChromium = chromiumPath ? describe : describe.skip;
@@ -29,8 +29,8 @@ describeInChromium('the player in Chromium', () => {
     return opened;
   };
   const build = async (node: string, workload: string, ...flags: string[]) => {
-    const [file, bin] = [join(lab.folder, `${node}.html`), join(machines, node, `${node}.ts`)];
-    const { stderr } = await lab.run(['play', '-w', workload, '--bin', bin, '-o', file, ...flags]);
+    const [file, bin] = [join(cli.folder, `${node}.html`), join(machines, node, `${node}.ts`)];
+    const { stderr } = await cli.run(['play', '-w', workload, '--bin', bin, '-o', file, ...flags]);
     expect(stderr).toBe('');
     return pathToFileURL(file).href;
   };
@@ -369,7 +369,7 @@ describeInChromium('the player in Chromium', () => {
   });
 
   it('prints the log() values of the displayed step, but not of previews', async () => {
-    const [bin, file] = [join(lab.folder, 'logging.ts'), join(lab.folder, 'logging.html')];
+    const [bin, file] = [join(cli.folder, 'logging.ts'), join(cli.folder, 'logging.html')];
     writeFileSync(
       bin,
       `import { defineProtocol } from 'maelstate';
@@ -379,7 +379,7 @@ describeInChromium('the player in Chromium', () => {
         after: { 100: { actions: log('fired') } },
       });`,
     );
-    await lab.run(['play', '-w', 'echo', '--bin', bin, '-o', file]);
+    await cli.run(['play', '-w', 'echo', '--bin', bin, '-o', file]);
     const other = await open(`${pathToFileURL(file).href}#1|start+1`);
     await waitUntil(() => pageErrors.length > 0);
     await other.waitForTimeout(1000); // Wait for the failure prediction.
@@ -391,7 +391,7 @@ describeInChromium('the player in Chromium', () => {
     const bin = join(machines, 'simple-gossip/simple-gossip.ts');
     const subject = ['-w', 'broadcast', '--bin', bin, '--node-count', '3', '--rate', '20'];
     const faults = ['--nemesis', 'kill', '--kill-nodes', '3', '--time-limit', '5'];
-    const exploration = await lab.run([
+    const exploration = await cli.run([
       'explore',
       '--runs',
       '20',
@@ -402,8 +402,8 @@ describeInChromium('the player in Chromium', () => {
       ...faults,
     ]);
     const [, folder] = /replay .* play (\S+)/.exec(exploration.stdout) ?? [];
-    const file = join(lab.folder, 'wrong.html');
-    expect(await lab.run(['play', folder as string, '-o', file])).toMatchObject({ status: 0 });
+    const file = join(cli.folder, 'wrong.html');
+    expect(await cli.run(['play', folder as string, '-o', file])).toMatchObject({ status: 0 });
     page = await open(pathToFileURL(file).href);
     await page.locator('.ahead button').last().click();
     await page.getByText(/no node will ever return value/).waitFor();

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser, Page } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const bin = join(import.meta.dirname, '../../harness/nodes/python/broadcast.py');
 
 const describeInChromium = chromiumPath ? describe : describe.skip;
@@ -30,7 +30,7 @@ describeInChromium('the player with a Python node', () => {
   };
 
   beforeAll(async () => {
-    const { child } = lab.start(['play', '-w', 'broadcast', '--bin', bin]);
+    const { child } = cli.start(['play', '-w', 'broadcast', '--bin', bin]);
     const [address] = await once(child.stdout as NodeJS.ReadableStream, 'data');
     browser = await launchChromium();
     page = await browser.newPage();

@@ -4,10 +4,10 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser, Page } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 /** A value that would run a script if the page rendered it as HTML. */
 const htmlPayload = '</script><img src=x onerror="document.title = \'broken\'">';
@@ -36,12 +36,12 @@ describeInChromium('the report in Chromium', () => {
 
   beforeAll(async () => {
     const files = {
-      operations: join(lab.folder, 'ops.json'),
-      schedule: join(lab.folder, 's.json'),
+      operations: join(cli.folder, 'ops.json'),
+      schedule: join(cli.folder, 's.json'),
     };
     writeFileSync(files.operations, JSON.stringify(operations));
     writeFileSync(files.schedule, JSON.stringify(schedule));
-    const run = await lab.run([
+    const run = await cli.run([
       'test',
       '-w',
       'broadcast',
@@ -63,7 +63,7 @@ describeInChromium('the report in Chromium', () => {
     ]);
     const report = /report {2}(.+\.html)/.exec(run.stdout)?.[1];
     if (!report) throw new Error(`no report:\n${run.stdout}${run.stderr}`);
-    url = pathToFileURL(join(lab.folder, report)).href;
+    url = pathToFileURL(join(cli.folder, report)).href;
     browser = await launchChromium();
     page = await browser.newPage({ viewport: { width: 1200, height: 900 } });
     page.setDefaultTimeout(30_000);
@@ -184,10 +184,10 @@ describeInChromium('the report in Chromium', () => {
   it('shows a note instead of the latency chart when all latencies are zero', async () => {
     const load = ['--time-limit', '5', '--rate', '30', '--simulate', '--seed', '1'];
     const kafkaBin = join(import.meta.dirname, '../../../bin/kafka');
-    const { stdout } = await lab.run(['test', '-w', 'kafka', '--bin', kafkaBin, ...load]);
+    const { stdout } = await cli.run(['test', '-w', 'kafka', '--bin', kafkaBin, ...load]);
     expect(stdout).toMatch(/[1-9]\d* indeterminate/);
     const report = /report {2}(.+\.html)/.exec(stdout)?.[1] as string;
-    await page.goto(pathToFileURL(join(lab.folder, report)).href);
+    await page.goto(pathToFileURL(join(cli.folder, report)).href);
     expect(await page.locator('#operations .hint').allTextContents()).toContain(
       'All operations that received a reply took less than 1 ms.',
     );

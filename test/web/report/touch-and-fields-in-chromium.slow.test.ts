@@ -4,10 +4,10 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
-import { createLab } from '../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 (chromiumPath ? describe : describe.skip)('report touch and keyboard input', () => {
   let browser: Browser;
@@ -17,8 +17,8 @@ const lab = createLab();
   beforeAll(async () => {
     const load = '--simulate --node-count 3 --time-limit 5 --rate 20 --latency 20 --seed 1';
     const args = ['test', '-w', 'broadcast', '--bin', broadcastBin, ...load.split(' ')];
-    const { stdout } = await lab.run(args);
-    file = join(lab.folder, /report {2}(.+\.html)/.exec(stdout)?.[1] as string);
+    const { stdout } = await cli.run(args);
+    file = join(cli.folder, /report {2}(.+\.html)/.exec(stdout)?.[1] as string);
     browser = await launchChromium();
     page = await browser.newPage({ viewport: { width: 390, height: 900 }, hasTouch: true });
     page.setDefaultTimeout(30_000);
@@ -117,7 +117,7 @@ const lab = createLab();
   });
 
   it('shows an error when the embedded data is damaged', async () => {
-    const broken = join(lab.folder, 'broken.html');
+    const broken = join(cli.folder, 'broken.html');
     writeFileSync(
       broken,
       readFileSync(file, 'utf8').replace(/(id="report-data">.{999}).{50}/, '$1'),

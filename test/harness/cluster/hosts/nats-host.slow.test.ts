@@ -4,20 +4,20 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { describeOnNats, NatsServer } from '../../../support/nats/nats-server.ts';
 import { ServiceProcess } from '../../../support/nats/service-process.ts';
 import { createCommandLine } from '../../../support/processes/command-line.ts';
-import { createLab } from '../../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../../support/processes/cli-runner.ts';
 import { isThorough } from '../../../support/runs.ts';
 
 const bin = (name: string) => join(import.meta.dirname, '../../../../bin', name);
 
 describeOnNats('maelstate test --nats', () => {
-  const lab = createLab();
+  const cli = createCliRunner();
   const commandLine = createCommandLine();
   let server: NatsServer;
   beforeAll(async () => (server = await NatsServer.start()));
   afterAll(() => server.stop());
 
   const startTest = (workload: string, cluster: string, extraArgs: string) =>
-    lab.start(
+    cli.start(
       ['test', '-w', workload, '--nats', server.url, '--cluster', cluster, ...extraArgs.split(' ')],
       cluster,
     );
@@ -32,7 +32,7 @@ describeOnNats('maelstate test --nats', () => {
         'running',
         '--node-count 3 --time-limit 4 --rate 20 --quiet-time 2',
       );
-      await lab.untilUnderWay('running');
+      await cli.untilUnderWay('running');
       await delay(1000);
       await server.kill();
       await delay(500);

@@ -4,7 +4,7 @@ import { SimulatedNode } from '../../../../src/harness/cluster/simulated-node/si
 import type { Message } from '../../../../src/node/wire/message.ts';
 import inPlace, { stepNames } from '../../../support/charts/in-place.ts';
 import fc from '../../../support/fast-check.ts';
-import { createLab } from '../../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../../support/processes/cli-runner.ts';
 import { NodeProcess } from '../../../support/processes/node-process.ts';
 import { isThorough, runs } from '../../../support/runs.ts';
 import { createMachineProgram } from '../../../support/simulated-test.ts';
@@ -46,14 +46,14 @@ function startSimulated(): Handle {
   };
 }
 
-const lab = createLab();
+const cli = createCliRunner();
 const processes: NodeProcess[] = [];
 afterAll(() => processes.forEach((process) => process.kill()));
 
 async function startProcesses(): Promise<Handle> {
   const source = join(import.meta.dirname, '../../../support/charts/in-place.ts');
-  const bin = join(lab.folder, 'in-place');
-  await lab.run(['build', source]);
+  const bin = join(cli.folder, 'in-place');
+  await cli.run(['build', source]);
   for (const id of ids) {
     const process = new NodeProcess([], {}, bin);
     processes.push(process);

@@ -2,9 +2,9 @@ import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { compareRuns } from '../../../../src/harness/report/compare/compare-runs.ts';
-import { createLab, echoBin } from '../../../support/processes/lab-process.ts';
+import { createCliRunner, echoBin } from '../../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 const gossip = readFileSync(
   join(import.meta.dirname, '../../../../machines/simple-gossip/simple-gossip.ts'),
   'utf8',
@@ -12,11 +12,11 @@ const gossip = readFileSync(
 
 /** Tests a node and returns the directory of the saved run. */
 async function runTest(name: string, code: string, ...options: string[]): Promise<string> {
-  writeFileSync(join(lab.folder, name), code);
+  writeFileSync(join(cli.folder, name), code);
   const test = `test -w broadcast --bin ${name} --time-limit 2 --rate 20 --seed 5`;
-  const { stdout } = await lab.run([...test.split(' '), ...options]);
+  const { stdout } = await cli.run([...test.split(' '), ...options]);
   expect(stdout).toContain('results');
-  return realpathSync(join(lab.folder, 'store/latest'));
+  return realpathSync(join(cli.folder, 'store/latest'));
 }
 
 describe('compareRuns', () => {
@@ -42,7 +42,7 @@ describe('compareRuns', () => {
     expect(a!.length).toBeGreaterThan(5);
     expect(a).toEqual(b);
 
-    const { stdout } = await lab.run(['report', before, after]);
+    const { stdout } = await cli.run(['report', before, after]);
     expect(stdout.split('\n')).toEqual([...summaryLines, join(after, 'comparison.html'), '']);
     expect(compareRuns([before, before], String).summaryLines).toEqual([
       'The runs are identical: every message is the same.',
@@ -56,8 +56,8 @@ describe('compareRuns', () => {
 
   it('rejects runs that were not simulated', async () => {
     const test = `test -w echo --bin ${echoBin} --time-limit 1`;
-    await lab.run(test.split(' '));
-    const { stderr, status } = await lab.run(['report', 'store/latest', 'store/latest']);
+    await cli.run(test.split(' '));
+    const { stderr, status } = await cli.run(['report', 'store/latest', 'store/latest']);
     expect(stderr).toMatch(/Cannot compare .* because it was not simulated.* with --simulate/);
     expect(status).not.toBe(0);
   });

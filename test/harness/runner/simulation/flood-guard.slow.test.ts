@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { createLab } from '../../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../../support/processes/cli-runner.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 /** An echo node. n0 sends one request, which nodes forward to all peers while `guard` holds. */
 const createSource = (guard: string) => `
@@ -39,8 +39,8 @@ it.each([
   ],
   ['test --simulate --node-count 3', 'context.count < 200', 0, /^VALID/],
 ])('%s with requests forwarded while %s exits with %d', async (command, guard, status, text) => {
-  writeFileSync(join(lab.folder, 'node.ts'), createSource(guard));
-  const result = await lab.run(
+  writeFileSync(join(cli.folder, 'node.ts'), createSource(guard));
+  const result = await cli.run(
     `${command} -w echo --bin node.ts --time-limit 1 --seed 1`.split(' '),
   );
   expect(result).toMatchObject({ status, stdout: expect.stringMatching(text) });

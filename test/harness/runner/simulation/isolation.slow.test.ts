@@ -2,10 +2,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from '@jest/globals';
-import { createLab, labBin } from '../../../support/processes/lab-process.ts';
+import { createCliRunner, cliBin } from '../../../support/processes/cli-runner.ts';
 import { some } from '../../../support/runs.ts';
 
-const lab = createLab();
+const cli = createCliRunner();
 
 const source = `
 import { defineProtocol, Json, message, reply, request } from 'maelstate';
@@ -66,13 +66,13 @@ const faults = [
 ];
 
 beforeAll(async () => {
-  const packageFolder = join(lab.folder, 'node_modules/state-holder');
+  const packageFolder = join(cli.folder, 'node_modules/state-holder');
   mkdirSync(packageFolder, { recursive: true });
   writeFileSync(join(packageFolder, 'index.js'), 'module.exports = { counts: {} };');
-  writeFileSync(join(lab.folder, 'counter.ts'), source);
+  writeFileSync(join(cli.folder, 'counter.ts'), source);
   for (const { fault } of faults)
-    writeFileSync(join(lab.folder, `${fault.kind}.json`), JSON.stringify([fault]));
-  const { status, stderr } = await lab.run(['build', 'counter.ts']);
+    writeFileSync(join(cli.folder, `${fault.kind}.json`), JSON.stringify([fault]));
+  const { status, stderr } = await cli.run(['build', 'counter.ts']);
   if (status !== 0) throw new Error(stderr);
 });
 
@@ -87,8 +87,8 @@ describe.each(some(places, 2))('with state in a %s', (place) => {
         'test --simulate',
         'explore --runs 3 --jobs 1 --shrink-time 0.1',
       ]) {
-        const { stdout, stderr } = await lab.runShell(
-          `PLACE='${place}' IS_BUGGY=${isBuggy} '${labBin}' ${command} -w ${workload} --bin ../counter --schedule ../${fault.kind}.json ` +
+        const { stdout, stderr } = await cli.runShell(
+          `PLACE='${place}' IS_BUGGY=${isBuggy} '${cliBin}' ${command} -w ${workload} --bin ../counter --schedule ../${fault.kind}.json ` +
             `--node-count 2 --time-limit ${seconds} --rate 30 --seed 1 ${workload === 'g-counter' ? '--quiet-time 2' : ''}`,
           `${place} ${workload} ${isBuggy}`,
         );

@@ -22,7 +22,7 @@ import {
 } from 'xstate';
 import { describeOnPostgres } from '../../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../../support/postgres/postgres-fixture.ts';
-import { createLab } from '../../../support/processes/lab-process.ts';
+import { createCliRunner } from '../../../support/processes/cli-runner.ts';
 import { eventually } from '../../../support/wait-until.ts';
 
 const PASSWORD = 'made-up-password';
@@ -104,7 +104,7 @@ const forward = sendTo(
 );
 const relay = createMachine({ id: 'relay', on: { forward: { actions: forward as never } } });
 
-const { folder, run } = createLab();
+const { folder, run } = createCliRunner();
 
 async function read(service: any, path: string, event?: object): Promise<string> {
   const init = event && { method: 'POST', body: JSON.stringify(event) };

@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { afterAll } from '@jest/globals';
 import { waitUntil } from '../wait-until.ts';
 
-export const labBin = join(import.meta.dirname, '../../../bin/lab');
+export const cliBin = join(import.meta.dirname, '../../../bin/lab');
 export const echoBin = join(import.meta.dirname, '../../../bin/echo');
 
 /** A deliberately faulty node. Its argument selects the fault. */
 export const faultyBin = join(import.meta.dirname, '../../harness/nodes/faulty');
 
 /** The result of a `maelstate` process. */
-export interface LabRun {
+export interface CliRun {
   status: number | null;
   signal: NodeJS.Signals | null;
   stdout: string;
@@ -20,9 +20,9 @@ export interface LabRun {
 }
 
 /** A running `maelstate` process and a promise for its result. */
-export interface StartedLab {
+export interface StartedCli {
   child: ChildProcess;
-  end: Promise<LabRun>;
+  end: Promise<CliRun>;
 }
 
 /** Returns whether any run in the store has a non-empty history file. */
@@ -36,7 +36,7 @@ function hasHistory(store: string): boolean {
  * Creates a temporary directory and helpers that run `maelstate` in it. After all tests in the file
  * finish, remaining processes are killed and the directory is removed.
  */
-export function createLab(env?: NodeJS.ProcessEnv) {
+export function createCliRunner(env?: NodeJS.ProcessEnv) {
   const folder = mkdtempSync(join(tmpdir(), 'lab-'));
   const children: ChildProcess[] = [];
   afterAll(() => {
@@ -46,14 +46,14 @@ export function createLab(env?: NodeJS.ProcessEnv) {
 
   /** Starts `maelstate` in the temporary directory or in one of its subdirectories. */
   const start = (args: string[], subfolder?: string, variables?: NodeJS.ProcessEnv) =>
-    launch(labBin, args, subfolder, variables);
+    launch(cliBin, args, subfolder, variables);
 
   function launch(
     file: string,
     args: string[],
     subfolder = '.',
     variables?: NodeJS.ProcessEnv,
-  ): StartedLab {
+  ): StartedCli {
     const cwd = join(folder, subfolder);
     mkdirSync(cwd, { recursive: true });
     const child = spawn(file, args, {
@@ -64,15 +64,15 @@ export function createLab(env?: NodeJS.ProcessEnv) {
     const output = { stdout: '', stderr: '' };
     child.stdout.on('data', (chunk) => (output.stdout += chunk));
     child.stderr.on('data', (chunk) => (output.stderr += chunk));
-    const end = new Promise<LabRun>((resolve) => {
+    const end = new Promise<CliRun>((resolve) => {
       child.once('close', (status, signal) => resolve({ ...output, status, signal }));
     });
     return { child, end };
   }
 
-  const run = (args: string[], subfolder?: string): Promise<LabRun> => start(args, subfolder).end;
+  const run = (args: string[], subfolder?: string): Promise<CliRun> => start(args, subfolder).end;
   /** Runs a shell command, such as a command that `maelstate` suggested. */
-  const runShell = (command: string, subfolder?: string): Promise<LabRun> =>
+  const runShell = (command: string, subfolder?: string): Promise<CliRun> =>
     launch('/bin/sh', ['-c', command], subfolder).end;
   /** Waits for the run in `subfolder` to record its first operation. */
   const untilUnderWay = async (subfolder: string): Promise<void> => {
