@@ -106,3 +106,18 @@ test('the history does not label transitions of an earlier version with the acti
   expect(await payWith('sendLetter')).toEqual([['sendLetter'], ['sendLetter']]);
   expect(await payWith('sendEmail')).toEqual([[], [], ['sendEmail']]);
 });
+
+// Like Node.js's buffer pool, this also holds bytes that belong to other requests.
+const { buffer: pool } = Uint8Array.of(9, 9, 1, 1, 9, 9);
+
+test.each([
+  ['new Uint8Array([1,1])', new Uint8Array(pool, 2, 2)],
+  ['new Set([new Uint16Array([257])])', new Set([new Uint16Array(pool, 2, 1)])],
+  ['new DataView(new Uint8Array([1,1]).buffer)', new DataView(pool, 2, 2)],
+])('the copied test has only the bytes inside a view: %s', async (expected, data) => {
+  const { accounts, copyAsTest } = await start(createAccount([]));
+  await accounts.send('a', { ...credit, data });
+  const source = await copyAsTest();
+  await accounts.close();
+  expect(source).toContain(`actors.send("a", {type:"credit",data:${expected}})`);
+});
