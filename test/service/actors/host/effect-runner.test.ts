@@ -2,13 +2,17 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, jest, test } from '@jest/globals';
-import { fromCallback, fromPromise, setup } from 'xstate';
+import { enqueueActions, fromCallback, fromPromise, setup } from 'xstate';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../../src/service/actors/actors-node.ts';
 import { PermitQueue } from '../../../../src/service/actors/host/effects/permit-queue.ts';
 import { PromiseMetrics } from '../../../../src/service/actors/host/effects/promise-metrics.ts';
 import { isStuck } from '../../../../src/service/actors/queries/actor-filter.ts';
-import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
+import {
+  ActorHostFixture,
+  createDeferred,
+  flushPromises,
+} from '../../../support/actors/actor-host-fixture.ts';
 
 // These mocks let the code under test try to terminate the process without ending the test run.
 jest.spyOn(process, 'kill').mockReturnValue(true);
@@ -226,3 +230,50 @@ test.each([
     process.off('SIGHUP', ignore);
   },
 );
+
+/** Creates a mailing that spawns `count` calls for each `add`, and runs one call at a time. */
+function createMailing(call: () => Promise<void>, count = 1): ActorHostFixture {
+  const machine = setup({ actors: { mail: fromPromise(call) } }).createMachine({
+    initial: 'sending',
+    states: { sending: { on: { cancel: 'canceled' } }, canceled: { type: 'final' } },
+    on: {
+      add: {
+        actions: enqueueActions(({ enqueue }) => {
+          for (let index = 0; index < count; index++)
+            enqueue.spawnChild('mail', { id: crypto.randomUUID() });
+        }),
+      },
+    },
+  });
+  return new ActorHostFixture(machine, { limits: { mail: { concurrency: 1 } } });
+}
+
+test.each(['cancel', 'end'])(
+  '%s starts none of the queued promises that it stops',
+  async (type) => {
+    const call = jest.fn(() => new Promise<void>(() => {}));
+    const fixture = createMailing(call);
+    for (const id of ['a', 'a', 'a', 'a', 'b']) {
+      await fixture.send(id, { type: 'add' });
+      await fixture.pass(1);
+    }
+    await (type === 'end' ? fixture.end('a') : fixture.send('a', { type }));
+    await flushPromises();
+    expect(call).toHaveBeenCalledTimes(2);
+    expect(fixture.details('b').running).toMatchObject([{ times: 1 }]);
+  },
+);
+
+test('a long queue of promises that throw synchronously does not overflow the stack', async () => {
+  const first = createDeferred<void>();
+  let callCount = 0;
+  const fixture = createMailing(() => {
+    if (callCount++ === 0) return first.promise;
+    throw new Error('The provider is down');
+  }, 1500);
+  await fixture.send('a', { type: 'add' });
+  fixture.blockWrites();
+  first.resolve();
+  await flushPromises();
+  expect(callCount).toBe(1500);
+});
