@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { createMachine, sendTo } from 'xstate';
+import { cancel, createMachine, emit, raise, sendTo } from 'xstate';
 import { startActors } from 'maelstate/testing';
+import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 
 const createPayment = (ignored: object) =>
   createMachine({
@@ -49,3 +50,24 @@ test('an event from another actor is ignored, not rejected, if its transition is
   await shops.pass(1000);
   expect(shops.logs).toEqual([]);
 });
+
+test.each([
+  ['sends an event', sendTo(() => ({ machine: 'ledger', id: '1' }) as never, { type: 'add' })],
+  ['emits an event', emit({ type: 'ignored' })],
+  ['sets a timer', raise({ type: 'late' }, { delay: 10 })],
+  ['cancels a timer', cancel('reminder')],
+])(
+  'an ignored event is stored if it enables an eventless transition that only %s',
+  async (_, actions) => {
+    const fixture = new ActorHostFixture(
+      createMachine({
+        entry: raise({ type: 'late' }, { delay: 10, id: 'reminder' }),
+        always: { guard: ({ event }) => event.type === 'processing', actions: actions as never },
+        on: { late: {} },
+      }),
+    );
+    await fixture.start('1');
+    expect(await fixture.send('1', { type: 'processing' })).toMatchObject({ taken: true });
+    expect(fixture.changes).toHaveLength(2);
+  },
+);
