@@ -86,6 +86,28 @@ test('a delivery is not rejected after an unrecognized error', async () => {
   await expect(delivery).rejects.toMatchObject({ isDefinite: false });
 });
 
+test('a failed write does not become the reason for rejecting a delivery', async () => {
+  const { fixture } = createShop();
+  const deliver = () =>
+    fixture.host.serve({
+      type: 'receive',
+      id: '1',
+      sessionId: 'deleted',
+      key: 'stream.1',
+      stream: 'stream',
+      number: 1,
+      hops: 1,
+      from: { machine: 'shop', id: '1', sessionId: 'x' },
+      packed: pack({ type: 'pay' }),
+    });
+  fixture.writeError = new RpcError('temporarily-unavailable', 'locked');
+  const delivery = deliver();
+  await Promise.resolve(); // Only the first write fails.
+  fixture.writeError = undefined;
+  await expect(delivery).rejects.toMatchObject({ reason: 'temporarily-unavailable' });
+  expect(await deliver()).toMatchObject({ refused: 'Actor order/1 no longer exists' });
+});
+
 test('a former owner reports no definite error for a key that it cannot check', async () => {
   const { fixture } = createShop();
   const send = () => fixture.send('1', { type: 'explode' }, 'key');
