@@ -113,13 +113,26 @@ describe('the hook of an earlier version', () => {
     expect(await deploy(v2, { migrate })).toEqual(['waiting', balance]);
   });
 
-  test('does not repeat its conversion after a version that changed nothing', async () => {
-    const migrate: Migrate = ({ context }) => ({ context: { balance: context.balance * 100 } });
-    const { deposit, deploy } = await openAccount('1');
-    await deploy(v2, { migrate });
-    await deploy(createAccount('3', 100));
-    await deposit(0);
-    expect(await deploy(v2, { migrate })).toEqual(['active', 5000]);
+  describe.each<[string, Migrate]>([
+    ['copies', ({ context }) => ({ context: { balance: context.balance * 100 } })],
+    ['modifies', ({ context }) => ((context.balance *= 100), { context })],
+  ])('that %s its argument', (_, migrate) => {
+    test.each([
+      ['1', 1, 'open'],
+      ['1', 1, 'active'],
+      ['2', 100, 'open'],
+      ['2', 100, 'active'],
+    ])(
+      'does not convert an actor of version %s again (unit %i, state %s)',
+      async (version, unit, open) => {
+        const firstHook = version === '2' ? migrate : undefined;
+        const { deposit, deploy } = await openAccount(version, 50, firstHook, unit);
+        await deploy(v2, { migrate });
+        await deploy(createAccount('3', 100, open), { renamed: { open } });
+        await deposit(0);
+        expect(await deploy(v2, { migrate })).toEqual(['active', 5000]);
+      },
+    );
   });
 });
 
