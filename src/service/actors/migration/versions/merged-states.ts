@@ -1,0 +1,45 @@
+import type { Renamed } from '../../machine-module.ts';
+import type { MachineOutline } from '../outline/machine-outline.ts';
+import { applyRenames, getStateOutline, resolveName } from '../outline/names.ts';
+import type { ParsedVersion } from './entry-scopes.ts';
+
+/*
+ * `{ review: 'packing' }` is a merge if the previous version already has the state `packing`. A
+ * rollback must not undo it, because that would move every actor in `packing` to `review`.
+ */
+
+/**
+ * Returns the inverted entries of a version that lead back into a state that it merged into another.
+ *
+ * @param survives whether a state of the previous version exists at the end of the rollback
+ */
+export function findMergeEntries(
+  inverted: Renamed,
+  { previous, outline, added }: ParsedVersion,
+  survives: (state: string) => boolean,
+): Renamed {
+  const entries = Object.entries(inverted) as [name: string, old: string][];
+  const merges = entries.filter(([name, old]) => {
+    // The state that `name` leads back to without this entry. Its parent can have been renamed.
+    const otherEntries = Object.fromEntries(entries.filter(([key]) => key !== name));
+    const kept = applyRenames(otherEntries, name) as string;
+    if (isWithin(old, kept) || applyRenames(added, kept) !== name) return false;
+    // A final state needs no entry to give up its name, so the types must agree.
+    const [before, after] = [
+      previous && findState(previous.outline, kept),
+      findState(outline, name),
+    ];
+    return before && after && before.type === after.type && survives(kept);
+  });
+  return Object.fromEntries(
+    entries.filter(([, old]) => merges.some(([, removed]) => isWithin(old, removed))),
+  );
+}
+
+const isWithin = (name: string, state: string) => `${name}.`.startsWith(`${state}.`);
+
+function findState(outline: MachineOutline, name: string) {
+  const found = resolveName(outline, name);
+  if (!found || found.siblings || found.path.length === 0) return undefined;
+  return getStateOutline(found.machine, found.path);
+}
