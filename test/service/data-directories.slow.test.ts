@@ -46,6 +46,22 @@ test('serve accepts a second key for the same machine', async () => {
   await shop.close();
 });
 
+test('serve rejects two keys that match the data of a standalone machine until it is moved', async () => {
+  const options = createOptions();
+  const alone = await serve(cart, options);
+  await alone.send('1', { type: 'add', item: 'tea' });
+  await alone.close();
+  const stored = join(options.dataDir, 'n0');
+  const serveBoth = () => serve({ wishlist: cart, cart }, options);
+  await expect(serveBoth().then(({ close }) => close())).rejects.toThrow(stored);
+  mkdirSync(join(options.dataDir, 'cart'));
+  renameSync(stored, join(options.dataDir, 'cart', 'n0'));
+  const shop = await serveBoth();
+  expect((await shop.cart.get('1')).context.items).toEqual(['tea']);
+  await expect(shop.wishlist.get('1')).rejects.toMatchObject({ reason: 'key-does-not-exist' });
+  await shop.close();
+});
+
 test('serve rejects a standalone machine if it previously ran under a key', async () => {
   const { options, stored } = await storeCart();
   await expect(serve(cart, options)).rejects.toThrow(stored);

@@ -19,7 +19,8 @@ const MAX_HEADER_BYTES = 4096;
  * `dataDir` itself for a service that previously ran alone there.
  *
  * @returns the directories by key
- * @throws UsageError if a service would start empty although its data exists under another key
+ * @throws UsageError if a service would start empty although its data exists under another key,
+ *   or if the data in `dataDir` itself matches several services
  */
 export function assignDataDirectories(
   services: ReadonlyMap<string, StoredService>,
@@ -30,6 +31,13 @@ export function assignDataDirectories(
   const directories = new Map<string, string>();
   for (const [key, { kind }] of services) {
     directories.set(key, encodeURIComponent(kind) === rootKind ? dataDir : join(dataDir, key));
+  }
+  const rootKeys = [...directories.keys()].filter((key) => directories.get(key) === dataDir);
+  if (rootKeys.length > 1) {
+    throw new UsageError(
+      `The data in ${getNodeDirectory(dataDir, nodeId)} could belong to "${rootKeys.join('" or "')}". ` +
+        `Move that directory to ${getNodeDirectory(join(dataDir, 'KEY'), nodeId)}, where KEY is the service that wrote it.`,
+    );
   }
   const inUse = new Set(directories.values());
   const unused = [dataDir, ...listEntries(dataDir)].filter((path) => !inUse.has(path));
