@@ -60,6 +60,18 @@ test('serve() runs a machine in process, with a client API and HTTP routes under
   await group.close();
 });
 
+test('requests without a client ID share no session across a restart', async () => {
+  let holders: unknown;
+  for (const owner of ['ann', 'bob']) {
+    const served = await serve(locks, { dataDir: join(directory, 'anonymous'), ...quiet });
+    await served.holders(); // Waits for a leader.
+    await fetchJson(served, '/acquire', { lock: owner, owner, first_incomplete: 1 });
+    ({ holders } = await served.holders());
+    await served.close();
+  }
+  expect(holders).toEqual({ ann: 'ann', bob: 'bob' });
+});
+
 test('a request without an event or with an already consumed body gets an explanatory error', async () => {
   const carts = await serve(cart, quiet);
   const fetchErrorText = async (init: RequestInit, isRead = false) => {
