@@ -60,6 +60,13 @@ describeOnNats('NatsTransport', () => {
     expect(n1.heard).toMatchObject([{ body: { values } }, { body: { values: [5] } }]);
   });
 
+  test('stays connected if a destination is too long for a subject', async () => {
+    const { wire, log } = await connectEndpoint('long', 'n0');
+    wire.send({ src: 'n0', dest: `http-${'a'.repeat(5000)}`, body: { type: 'read_ok' } });
+    await wire.connection.flush();
+    expect(log).toEqual([]);
+  });
+
   test('ignores invalid JSON and logs it once', async () => {
     const { log, heard } = await connectEndpoint('c', 'n0');
     for (const text of ['{', 'hello', '{"src": "n1"}']) connection.publish('maelstate.c.n0', text);
