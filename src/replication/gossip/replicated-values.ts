@@ -44,7 +44,14 @@ export const growingSet: ReplicatedValue<ValueSet, Json, SetLog> = {
 export const counter: ReplicatedValue<number, number, CounterLog> = {
   nothing: CounterLog.empty,
   valueOf: ({ total }) => total,
-  entryOf: (log, delta, origin) => log.sum(origin) + delta,
+  entryOf: (log, delta, origin) => {
+    const sum = log.sum(origin) + delta;
+    // The sum replaces all earlier entries, and JSON would store `NaN` as `null`.
+    if (Number.isFinite(sum)) return sum;
+    throw new TypeError(
+      `A counter must stay a finite number, but the change is the ${typeof delta} ${delta}`,
+    );
+  },
 };
 
 /**
