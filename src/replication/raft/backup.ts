@@ -6,6 +6,7 @@ import {
   createAppliedDraft,
   createInitialApplied,
 } from './state/applied.ts';
+import { type ClientSessions, emptyClientSessions } from './state/client-sessions.ts';
 import { RaftLog } from './state/log.ts';
 import { createOperatorError } from './state/operator-error.ts';
 import { initialPersistent, recoverRaftState, createDiskSnapshot } from './state/persistent.ts';
@@ -15,12 +16,25 @@ import { initialPersistent, recoverRaftState, createDiskSnapshot } from './state
  * cluster. The backup omits the old cluster's votes, membership, and client sessions.
  */
 export function createBackup(
-  { index, term, state, versions }: Pick<Applied, 'index' | 'term' | 'state' | 'versions'>,
+  source: Pick<Applied, 'index' | 'term' | 'state' | 'versions'> & Partial<Applied>,
   service: ReplicatedService,
 ): Json {
+  const { index, term, state, versions } = source;
+  const clients = evictClientSessions(source);
   const persistent = { ...initialPersistent, currentTerm: term, log: RaftLog.after(index, term) };
-  const applied = { ...createInitialApplied(service), index, term, state, versions };
+  const applied = { ...createInitialApplied(service), index, term, state, versions, clients };
   return createDiskSnapshot(persistent, applied, service);
+}
+
+/** Records the omitted sessions as evicted, so that the new cluster doesn't apply a retry again. */
+function evictClientSessions({
+  clients = emptyClientSessions,
+  now = 0,
+  clockLag = 0,
+}: Partial<Applied>): ClientSessions {
+  if (clients.recent.size === 0) return clients;
+  // The new cluster takes its time from the wall clocks.
+  return { ...emptyClientSessions, forgottenAt: now - clockLag };
 }
 
 /**
