@@ -1,4 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
+import { defineService, request } from 'maelstate/raft';
+import { z } from 'zod';
 import { ExactNumber } from '../../../src/node/wire/exact-json.ts';
 import { List } from '../../../src/replication/collections/list.ts';
 import { VersionedMap } from '../../../src/replication/collections/versioned-map.ts';
@@ -50,4 +52,23 @@ describe('a value that a snapshot cannot restore', () => {
     store.put(20);
     expect([store.hasSnapshot(), store.findLines('snapshot')]).toEqual([true, []]);
   });
+});
+
+it.each([
+  [
+    'a Date',
+    new Date(0),
+    [expect.stringContaining('"put" outputs a value that isn\'t JSON (Date)')],
+  ],
+  ['JSON', { at: 0 }, []],
+])('a schema that outputs %s gets a warning only if the log loses it', (_, value, warnings) => {
+  const store = startStore(
+    defineService({
+      requests: { put: request(z.object({ key: z.string().transform(() => [value]) })) },
+      initial: 0,
+      apply: { put: (count) => ({ state: count + 1, reply: {} }) },
+    }),
+  );
+  store.put(2);
+  expect([store.getState(), store.findLines('schema')]).toEqual([2, warnings]);
 });
