@@ -30,3 +30,14 @@ test('a node that lost its disk serves a read only after it rejoins the current 
   expect(play('ask n2 read 1', ...heartbeats())).toEqual([]);
   expect(play('heal n1', ...heartbeats('n1'))).toEqual(['n2 → c1 read_ok value 2']);
 });
+
+test('a process that was replaced serves no read that a deposed leader confirms', () => {
+  const { scenario, play } = startElectedCluster();
+  play('ask n0 write 1 1', 'settle', 'replace n2', 'settle');
+  // The old process receives the entry with its replacement's epoch too.
+  play('pass n0 100', 'deliver n0 n2', 'sync n2', 'deliver n2 n0', 'deliver n0 n2~', 'sync n2~');
+  play('drop', 'pass n0 100', 'deliver n0 n2~', 'sync n2~', 'drop', ...heartbeats());
+  expect(play(...depose, 'heal n0')).toEqual(['n1 → c1 write_ok']);
+  expect(play('ask n2~ read 1', 'deliver n2 n0', 'deliver n0 n2~')).toEqual([]);
+  expect(scenario.stateOf('n2~')?.applied.index).toBe(scenario.stateOf('n0')?.applied.index);
+});
