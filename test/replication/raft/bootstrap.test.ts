@@ -5,6 +5,7 @@ import {
   getInitialMembers,
   initialPersistent,
 } from '../../../src/replication/raft/state/persistent.ts';
+import { heartbeats } from '../../support/raft/elected-cluster.ts';
 import { advanceAll, RaftScenario } from '../../support/raft/raft-scenario.ts';
 import { createLinKvProgram } from '../../support/raft/raft-test.ts';
 
@@ -80,6 +81,18 @@ it('a wiped node does not become a voter through messages from before the bootst
   scenario.restore('n2');
   play(scenario, ['restart n2', 'release']);
   expect(getStatus(scenario, 'n2')?.role).toBe('joining');
+});
+
+it('a removed node does not help a wiped minority bootstrap a second cluster', () => {
+  const scenario = new RaftScenario(createLinKvProgram());
+  play(scenario, startCluster);
+  for (const id of ['n3', 'n4', 'n5'])
+    play(scenario, [`join ${id}`, 'settle', `ask n0 members.add ${id}`, ...heartbeats()]);
+  play(scenario, ['ask n0 members.remove n2', ...heartbeats(), 'restart n2', 'cut n3 n4 n5']);
+  const wiped = ['n0', 'n1'];
+  for (const id of wiped) scenario.restore(id);
+  play(scenario, [...wiped.map((id) => `restart ${id} 5000 n0,n1,n2`), ...heartbeats()]);
+  expect(wiped.map((id) => getStatus(scenario, id)?.role)).toEqual(['learner', 'learner']);
 });
 
 it('a node derives the initial members from the peer epochs that an earlier release stored', () => {
