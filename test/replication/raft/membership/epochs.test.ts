@@ -26,6 +26,31 @@ test("a late response from an earlier member does not make a learner's entries c
   expect(play('ask n0 write 1 1', 'settle', 'release')).toEqual([]);
 });
 
+test('a leader that has not replayed its log appends one rejoin, as a membership change', () => {
+  const { scenario, play, wipe } = startElectedCluster();
+  play('restart n0', 'settle');
+  wipe('n2');
+  play('pass n1 600', 'drop', 'pass n0 600', 'deliver', 'sync n0', 'deliver', 'sync n1');
+  play('deliver n1 n0', 'cut n1', 'settle', 'heal n1', ...heartbeats());
+  const entries = scenario.stateOf('n0')!.persistent.log.from(1);
+  expect(entries.filter((entry) => 'rejoins' in entry)).toMatchObject([
+    { rejoins: 'n2', members: ['n0', 'n1', 'n2'] },
+  ]);
+});
+
+test('a rejoin that an earlier release appended without members counts after a restart', () => {
+  const { scenario, play, wipe } = startElectedCluster();
+  wipe('n2');
+  play(...heartbeats());
+  wipe('n2');
+  const { epoch } = scenario.stateOf('n2')!.persistent.membership;
+  scenario.getActor('n0')?.send({ type: 'entry.due', proposal: { rejoins: 'n2', epoch } });
+  play('settle n0 n1', 'restart n0', 'settle', ...campaign('n0', 'n1'), ...heartbeats());
+  expect(scenario.getSnapshot('n2')?.value).toBe('follower');
+  play('restart n0', 'settle', 'cut n1', ...campaign('n0', 'n2'));
+  expect(play('ask n0 write 1 1', 'settle')).toEqual(['n0 → c1 write_ok']);
+});
+
 /** Lets `n2` rejoin without its disk, and then restarts the cluster with that disk back in place. */
 function restartWithOldDisk() {
   const { scenario, play, wipe } = startElectedCluster();
