@@ -108,10 +108,29 @@ test('a failed write does not become the reason for rejecting a delivery', async
   expect(await deliver()).toMatchObject({ refused: 'Actor order/1 no longer exists' });
 });
 
-test('a former owner reports no definite error for a key that it cannot check', async () => {
+test.each([
+  { key: 'key', hasSource: false },
+  { key: 'key', hasSource: true },
+  { key: undefined, hasSource: false },
+  { key: undefined, hasSource: true },
+])('a former owner reports no definite error, with %j', async ({ key, hasSource }) => {
   const { fixture } = createShop();
-  const send = () => fixture.send('1', { type: 'explode' }, 'key');
-  await expect(send()).rejects.toMatchObject({ reason: 'abort' });
-  fixture.loseOwnership();
-  await expect(send()).rejects.toMatchObject({ isDefinite: false });
+  if (hasSource) {
+    fixture.source = {
+      minStallMs: 1000,
+      pin: () => undefined,
+      unpin() {},
+      hold: (_, work) => work(),
+      deduplicate: (_, run) => run(),
+    };
+  }
+  for (const [request, reason] of [
+    [() => fixture.send('1', { type: 'explode' }, key), 'abort'],
+    [() => fixture.end('1', key), 'key-does-not-exist'],
+  ] as const) {
+    fixture.restart();
+    await expect(request()).rejects.toMatchObject({ reason });
+    fixture.loseOwnership();
+    await expect(request()).rejects.toMatchObject({ isDefinite: false });
+  }
 });
