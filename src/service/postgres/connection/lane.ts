@@ -1,12 +1,7 @@
 import { TaskQueue } from './task-queue.ts';
 import { withTimeout } from './timing.ts';
 import { TransientError, DatabaseError } from './database-error.ts';
-import {
-  CONNECT_TIMEOUT_MS,
-  destroyConnection,
-  type PostgresConnection,
-  type PostgresPool,
-} from './pool.ts';
+import { CONNECT_TIMEOUT_MS, destroyConnection, type PostgresConnection } from './pool.ts';
 
 /** Delay before the next connection attempt. It doubles after each failure. */
 const MIN_BACKOFF_MS = 50;
@@ -14,7 +9,7 @@ const MAX_BACKOFF_MS = 1000;
 
 /** Runs one kind of statement on one connection at a time, so that it never waits for another kind. */
 export class Lane {
-  readonly #pool: PostgresPool;
+  readonly #checkOut: () => Promise<PostgresConnection>;
   readonly #queue = new TaskQueue();
   /** Whether the lane keeps its connection between statements, instead of returning it to the pool. */
   #isReserved: boolean;
@@ -26,8 +21,8 @@ export class Lane {
   /** After a failed connection attempt, statements fail with the same error until this time. */
   #backoff: { error: DatabaseError; delayMs: number; until: number } | undefined;
 
-  constructor(pool: PostgresPool, isReserved: boolean) {
-    this.#pool = pool;
+  constructor(checkOut: () => Promise<PostgresConnection>, isReserved: boolean) {
+    this.#checkOut = checkOut;
     this.#isReserved = isReserved;
   }
 
@@ -82,8 +77,7 @@ export class Lane {
     try {
       if (this.#beforeConnect) await this.#beforeConnect();
       this.#beforeConnect = undefined;
-      this.#connecting ??= this.#pool
-        .connect()
+      this.#connecting ??= this.#checkOut()
         .then((connection) => this.#onConnected(connection))
         .finally(() => (this.#connecting = undefined));
       await withTimeout(this.#connecting, CONNECT_TIMEOUT_MS);
