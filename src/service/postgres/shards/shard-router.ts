@@ -1,4 +1,4 @@
-import { errorCodes } from '../../../node/wire/error-codes.ts';
+import { errorCodes, isDefinite } from '../../../node/wire/error-codes.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import { getShardIndex } from './layout.ts';
 import { type Broadcast, getRoute, isError } from './routes.ts';
@@ -56,10 +56,15 @@ export class ShardRouter {
     );
     const error = responses.find(isError);
     if (error) {
-      // If another shard has already resent or dropped events, the error must not be definite.
-      const hadEffect = responses.some(({ events }) => typeof events === 'number' && events > 0);
-      return hadEffect ? { ...error, code: errorCodes.timeout } : error;
+      // If another shard may have resent or dropped events, the error must not be definite.
+      const isMisleading = !mayHaveHadEffect(error) && responses.some(mayHaveHadEffect);
+      return isMisleading ? { ...error, code: errorCodes.timeout } : error;
     }
     return { type: `${body.type}_ok`, ...combine(responses, body) };
   }
+}
+
+function mayHaveHadEffect(response: Body): boolean {
+  const { code, events } = response;
+  return isError(response) ? !isDefinite(code as number) : typeof events === 'number' && events > 0;
 }
