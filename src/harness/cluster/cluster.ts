@@ -6,6 +6,7 @@ import {
   type TestClientRegistry,
   REPLY_TIMEOUT_MS,
 } from './network/test-client.ts';
+import type { ClientReplyCallback } from './network/client-connection.ts';
 import { createNodeMessageValidator } from './network/message-validator.ts';
 import { isClient, type Network } from './network/network.ts';
 import { createNodeViolation, type ProtocolWarningHandler } from './network/protocol-warnings.ts';
@@ -50,6 +51,8 @@ export class Cluster {
   readonly #abandonedSetupClients = new Set<EndpointId>();
   /** The number of active pauses for each node. */
   readonly #pauseCounts = new Map<EndpointId, number>();
+  /** Nodes that were resumed since the timeout of their setup request last started. */
+  readonly #resumedNodes = new Set<EndpointId>();
   /** Nodes that were killed or that stopped because their disk was full. */
   readonly #downNodes = new Set<EndpointId>();
   readonly #missedMessageCounts = new Map<EndpointId, number>();
@@ -101,6 +104,7 @@ export class Cluster {
   }
 
   resume(id: EndpointId): void {
+    this.#resumedNodes.add(id);
     this.#pauseCounts.set(id, this.#getPauseCount(id) - 1);
     if (this.#getPauseCount(id) === 0) this.#nodes.get(id)?.resume();
   }
@@ -223,19 +227,20 @@ export class Cluster {
   }
 
   /**
-   * Sends a request that the node must handle for the test to continue, such as `init`. Retries if
-   * the request times out while the node is paused.
+   * Sends a request that the node must handle for the test to continue, such as `init`. A timeout
+   * that overlaps a pause starts over. The request isn't resent, because nodes expect it only once.
    */
   #sendSetupRequest(id: EndpointId, request: Body, timeoutMs: number, done?: () => void): void {
     const client = this.#options.clients.create();
     this.#setupClients.set(id, client);
-    client.request(id, request, timeoutMs, (reply, violation) => {
+    this.#resumedNodes.delete(id);
+    const wasPaused = () => this.#resumedNodes.delete(id) || this.#getPauseCount(id) > 0;
+    const onComplete: ClientReplyCallback = (reply, violation) => {
       client.disconnect();
       if (this.#setupClients.get(id) === client) this.#setupClients.delete(id);
-      if (!reply && this.#getPauseCount(id) > 0)
-        return this.#sendSetupRequest(id, request, timeoutMs, done);
       if (this.checkSetupReply(id, request, timeoutMs, reply, violation)) done?.();
-    });
+    };
+    client.request(id, request, timeoutMs, onComplete, wasPaused);
   }
 
   /**

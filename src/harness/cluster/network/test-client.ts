@@ -37,10 +37,24 @@ export class TestClient {
   /**
    * Sends a request to `dest`. Calls `onComplete` once, with the reply, or with `undefined` after
    * `timeoutMs`.
+   *
+   * @param shouldKeepWaiting Called when the timeout expires. Returns whether to restart it.
    */
-  request(dest: EndpointId, body: Body, timeoutMs: number, onComplete: ClientReplyCallback): void {
+  request(
+    dest: EndpointId,
+    body: Body,
+    timeoutMs: number,
+    onComplete: ClientReplyCallback,
+    shouldKeepWaiting?: () => boolean,
+  ): void {
     const { clock, network, protect = (callback) => callback() } = this.#environment;
-    const timer = clock.setTimeout(() => this.#connection.timeOut(request.msg_id), timeoutMs);
+    const onTimeout = (): void => {
+      if (!shouldKeepWaiting?.()) return this.#connection.timeOut(request.msg_id);
+      this.#timers.delete(timer);
+      timer = clock.setTimeout(onTimeout, timeoutMs);
+      this.#timers.add(timer);
+    };
+    let timer = clock.setTimeout(onTimeout, timeoutMs);
     this.#timers.add(timer);
     const request = this.#connection.request(dest, body, (reply, violation) => {
       this.#timers.delete(timer);
