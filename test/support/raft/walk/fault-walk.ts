@@ -79,7 +79,7 @@ function createPrograms(random: Random, faults: FaultMix, builds: readonly Build
   };
   const erases = faults.happens('erasure');
   return builds.map(({ raft, createActor, createMachine }) =>
-    defineListReleases(raft, erases)
+    defineListReleases(raft, erases, builds.length === 1)
       .slice(0, faults.allows('upgrade') ? undefined : 1) // A machine is expensive to create.
       .map((service) => ({ createActor, service, machine: createMachine(service, tunables) })),
   );

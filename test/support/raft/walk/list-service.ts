@@ -14,10 +14,12 @@ type State = Record<string, number[]>;
  * Returns each `Release` of an append-only list, whose replies show where a request took effect.
  *
  * @param erases Whether every fourth write erases the log.
+ * @param modifiesRequests Whether the handler changes its argument, which earlier builds don't allow.
  */
 export function defineListReleases(
   { defineService, request, Type }: typeof Raft,
   erases: boolean,
+  modifiesRequests: boolean,
 ): Raft.ServiceNode<any>[] {
   const define = (field: string, options: object = {}) =>
     defineService({
@@ -29,7 +31,9 @@ export function defineListReleases(
       isRead: ({ type }: any) => type === 'read',
       initial: { [field]: [] } as State,
       apply: {
-        append: (state, { [field]: id }: any) => {
+        append: (state, command: any) => {
+          const id = command[field];
+          if (modifiesRequests) delete command[field];
           const ids = [...state[field]!, id];
           return { state: { [field]: ids }, reply: { id, length: ids.length } };
         },
