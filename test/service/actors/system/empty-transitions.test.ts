@@ -52,7 +52,10 @@ test('an event from another actor is ignored, not rejected, if its transition is
 });
 
 test.each([
-  ['sends an event', sendTo(() => ({ machine: 'ledger', id: '1' }) as never, { type: 'add' })],
+  [
+    'sends an event',
+    sendTo(() => ({ machine: 'ledger', id: '1' }) as never, { type: 'add' } as never),
+  ],
   ['emits an event', emit({ type: 'ignored' })],
   ['sets a timer', raise({ type: 'late' }, { delay: 10 })],
   ['cancels a timer', cancel('reminder')],
