@@ -38,8 +38,9 @@ export function checkOnNats(options: TestOptions, hasProcesses: boolean): void {
  * Connects to a cluster on NATS.
  *
  * @param launch how to start a node, or `undefined` if the nodes are already running
+ * @throws UsageError if a node that the test must start is already running
  */
-export function hostOnNats(
+export async function hostOnNats(
   { nats, cluster }: NatsClusterAddress,
   options: TestOptions,
   launch: LaunchCommand | undefined,
@@ -63,5 +64,15 @@ export function hostOnNats(
       return host.launch(id, callbacks);
     },
   };
-  return NatsHost.connect({ nats, cluster }, log, processes);
+  const natsHost = await NatsHost.connect({ nats, cluster }, log, processes);
+  try {
+    const running = await natsHost.findRunningNodes(getTestNodeIds(options));
+    if (running.length === 0) return natsHost;
+    throw new UsageError(
+      `Cluster "${cluster}" is already running ${running.join(', ')}. The test would write to its data. Pass an unused name to --cluster.`,
+    );
+  } catch (error) {
+    await natsHost.close();
+    throw error;
+  }
 }

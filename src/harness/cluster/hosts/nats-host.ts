@@ -65,6 +65,14 @@ export class NatsHost implements Host {
     );
   }
 
+  /** Returns the IDs that a running process holds. */
+  async findRunningNodes(ids: readonly EndpointId[]): Promise<EndpointId[]> {
+    const claims = await Promise.all(
+      ids.map((id) => requestNodeLock(this.#wire.connection, this.#wire.getSubject(id))),
+    );
+    return ids.filter((_, index) => typeof claims[index] === 'object');
+  }
+
   launch(id: EndpointId, callbacks: NodeCallbacks): HostedNode {
     const process = this.#processes?.launch(id, callbacks);
     this.#nodes.set(id, callbacks);

@@ -46,6 +46,20 @@ describeOnNats('maelstate test --nats', () => {
     }
   });
 
+  test('refuses to start a node that is already running', async () => {
+    const options = ['--nats', server.url, '--cluster', 'taken'];
+    const nodes = await ServiceProcess.cluster(bin('echo'), options, ['n1']);
+    try {
+      const { status, stderr } = await commandLine.run(
+        `test -w echo --bin ${bin('echo')} --node-count 2 --time-limit 1 ${options.join(' ')}`,
+      );
+      expect(stderr).toContain('Cluster "taken" is already running n1.');
+      expect(status).toBe(254);
+    } finally {
+      await Promise.all(nodes.map((node) => node.end()));
+    }
+  });
+
   if (isThorough) {
     test('finds lin-kv linearizable under kills and partitions', async () => {
       const extraArgs =
