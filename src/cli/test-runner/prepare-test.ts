@@ -1,3 +1,4 @@
+import { tmpdir } from 'node:os';
 import { type LaunchCommand, resolveLaunchCommand } from '../../bundler/launch/launch.ts';
 import { loadNode } from '../../bundler/load-node.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
@@ -41,7 +42,16 @@ export async function prepareTest(
   const launch = await resolveLaunchCommand(bin, args);
   checkBinary(launch.bin);
   warnIfStale(bin);
+  if (launch.stores && !options.disk) warnIfDataIsReused(args);
   return { options, node: { bin, args, onNats, launch } };
+}
+
+/** The checkers assume that the nodes start without data. */
+function warnIfDataIsReused(args: readonly string[]): void {
+  if (!args.some((word) => /^--data-dir(=|$)/.test(word))) return;
+  process.stderr.write(
+    `Warning: With --data-dir, the nodes load the data of earlier tests, which can make the verdict wrong. A relative path starts at ${tmpdir()}. To give each test an empty directory, use --disk keep instead.\n`,
+  );
 }
 
 function warnIfStale(bin: string): void {
