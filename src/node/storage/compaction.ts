@@ -18,14 +18,16 @@ export class Compaction {
   readonly #path: string;
   readonly #snapshot: StoredSnapshot;
   readonly #pendingFrames: Buffer[];
+  readonly #assertLockHeld: () => void;
   #file = -1;
   #size = 0;
   #isCanceled = false;
 
-  constructor(path: string, storedSnapshot: StoredSnapshot) {
+  constructor(path: string, storedSnapshot: StoredSnapshot, assertLockHeld: () => void) {
     const { records } = storedSnapshot;
     this.#path = path;
     this.#snapshot = storedSnapshot;
+    this.#assertLockHeld = assertLockHeld;
     this.#pendingFrames = records.length > 0 ? [encodeBatch({ records })] : [];
   }
 
@@ -55,6 +57,7 @@ export class Compaction {
     chunks.push(Buffer.from('}'));
     const frameHeader = await encodeFrameHeader(chunks);
     if (this.#isCanceled) return;
+    this.#assertLockHeld();
     this.#file = openSync(getCompactionPath(this.#path), 'w');
     await this.#append([header, frameHeader, ...chunks]);
     await this.#append(this.#pendingFrames.splice(0));
@@ -72,6 +75,7 @@ export class Compaction {
     await this.#append(this.#pendingFrames.splice(0));
     await fsyncAsync(this.#file);
     if (this.#isCanceled) return undefined;
+    this.#assertLockHeld();
     return { file: openSync(getCompactionPath(this.#path), READ_AND_APPEND), size: this.#size };
   }
 

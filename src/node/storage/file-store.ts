@@ -46,6 +46,10 @@ const SAMPLE_LENGTH = 64;
 const LOG_LOST_MESSAGE =
   'was truncated, moved, or overwritten while the node was running, possibly by logrotate';
 
+const describeLostLock = (logPath: string) =>
+  `Data directory ${dirname(logPath)} was deleted, moved, or locked by another process while the node was running. ` +
+  'This node can no longer persist data.';
+
 /** Stands for the descriptor of a file that isn't open. */
 const CLOSED = -1;
 
@@ -142,7 +146,7 @@ export class FileStore implements Store {
   }
 
   compact(snapshot: StoredSnapshot): void {
-    this.#nextCompaction = new Compaction(this.#path, snapshot);
+    this.#nextCompaction = new Compaction(this.#path, snapshot, () => this.#assertLockHeld());
     if (!this.#compaction) void this.#runCompactions();
   }
 
@@ -242,9 +246,11 @@ export class FileStore implements Store {
     const bytes = Buffer.concat([encodeLogHeader(this.#owner.name), encodeBatch(batch)]);
     const tempPath = getTemporaryPath(this.#path);
     const setsAside = batch.setsAside && !this.#isLogLost;
+    this.#assertLockHeld();
     const file = openSync(tempPath, CREATE_OR_TRUNCATE);
     try {
       await appendDurably(file, bytes, 0);
+      this.#assertLockHeld();
       const savedPath = setsAside && preserveLog(this.#path, `replaced-at-${this.#size}`);
       await this.#swapLog(tempPath, { file, size: bytes.length });
       if (savedPath) this.#log(`The replaced log was saved as ${savedPath}.`, 'error');
@@ -257,6 +263,14 @@ export class FileStore implements Store {
     this.#isLogLost = false;
     const text = `${this.#path} ${LOG_LOST_MESSAGE}. The log was rebuilt from memory, and no data was lost`;
     this.#log(`${text}. Make sure that no other program modifies this file.`, 'warning');
+  }
+
+  /**
+   * Call this before creating or renaming a file. After a takeover, the directory's paths name the
+   * other process's files. Appending is harmless, because that process has copied the log.
+   */
+  #assertLockHeld(): void {
+    if (!this.#lock?.isHeld()) throw new Error(describeLostLock(this.#path));
   }
 
   /** Atomically replaces the log with a complete new file. */
@@ -301,13 +315,7 @@ export class FileStore implements Store {
    */
   #detectDataLoss(): DataLoss | undefined {
     if (this.#file === CLOSED) return undefined;
-    if (!this.#lock?.isHeld()) {
-      return {
-        problem:
-          `Data directory ${dirname(this.#path)} was deleted, moved, or locked by another process while the node was running. ` +
-          'This node can no longer persist data.',
-      };
-    }
+    if (!this.#lock?.isHeld()) return { problem: describeLostLock(this.#path) };
     const isInPlace = statSync(this.#path, { throwIfNoEntry: false })?.ino === this.#inode;
     // The size can't reveal a truncation, because the next write fills the gap with zeros. Compare
     // the contents instead.

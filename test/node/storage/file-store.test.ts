@@ -5,6 +5,7 @@ import {
   appendFileSync,
   copyFileSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -19,6 +20,7 @@ import { encodeBatch } from '../../../src/node/storage/format.ts';
 import { FileStore } from '../../../src/node/storage/file-store.ts';
 import type { Batch } from '../../../src/node/storage/store.ts';
 import { isLinux, describeOnLinux } from '../../support/platform.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 /**
  * Creates a data directory for one test, with a store factory and the messages that the stores log.
@@ -89,6 +91,32 @@ describe('FileStore', () => {
         'was deleted, moved, or locked by another process while',
       );
       open.close();
+    },
+  );
+
+  it.each(['snapshot', 'compaction'])(
+    'does not replace the log with a %s after another process takes over',
+    async (kind) => {
+      const { folder, store, log, logs } = createFixture();
+      const suspended = store();
+      suspended.open('n0');
+      const directory = join(folder, 'n0');
+      for (const name of readdirSync(directory))
+        if (name.startsWith('lock')) rmSync(join(directory, name));
+      const successor = store();
+      successor.open('n0');
+      await write(successor, { incarnation: 2, records: ['1'] });
+      successor.close();
+
+      const stale = { incarnation: 1, snapshot: '"stale"', records: [] };
+      if (kind === 'snapshot') logs.push(String(await write(suspended, stale)));
+      else suspended.compact(stale);
+      await waitUntil(() => logs.length > 0 || readFileSync(log).includes('stale'));
+      suspended.close();
+      const next = store();
+      expect(next.open('n0')).toEqual({ incarnation: 2, records: [1] });
+      next.close();
+      expect(logs).toEqual([expect.stringContaining('locked by another process')]);
     },
   );
 
