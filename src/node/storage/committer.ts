@@ -123,7 +123,8 @@ export class Committer {
     this.#pendingCharacters = snapshot.length;
   }
 
-  #write(): void {
+  /** @param isRebuild Whether the batch rebuilds a lost log. If it is lost too, the store fails. */
+  #write(isRebuild = false): void {
     const batch = this.#pending;
     const upTo = this.#appendedCount;
     this.#pending = { records: [] };
@@ -132,7 +133,7 @@ export class Committer {
     const { summary, ...written } = batch;
     const done: WriteCallback = (problem, isLogLost) => {
       if (summary && problem === undefined) this.#compact(summary, batch.records);
-      this.#onWritten(upTo, problem, isLogLost && written.snapshot === undefined);
+      this.#onWritten(upTo, problem, isLogLost && !isRebuild);
     };
     if (isEmpty(written)) done();
     else this.#options.store.write(written, done);
@@ -148,7 +149,7 @@ export class Committer {
     const remembered = isLogLost ? this.#options.remembered?.() : undefined;
     if (remembered !== undefined) {
       this.#replace(JSON.stringify(remembered));
-      this.#write();
+      this.#write(true);
       return;
     }
     if (problem !== undefined) {

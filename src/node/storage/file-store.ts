@@ -275,6 +275,7 @@ export class FileStore implements Store {
 
   /** Atomically replaces the log with a complete new file. */
   async #swapLog(tempPath: string, next: OpenLog): Promise<void> {
+    const sample = sampleLogEnd(next); // Once it is renamed, another program may truncate it.
     renameSync(tempPath, this.#path);
     await fsyncAsync(this.#directoryFd);
     if (this.#file === CLOSED) {
@@ -282,22 +283,15 @@ export class FileStore implements Store {
       return;
     }
     ignoreErrors(() => closeSync(this.#file));
-    this.#useLog(next);
+    this.#useLog(next, sample);
   }
 
   /** Directs later writes to a file, and records what `#detectDataLoss` compares it with. */
-  #useLog({ file, size }: OpenLog): void {
+  #useLog({ file, size }: OpenLog, sample?: LogSample): void {
     this.#file = file;
     this.#size = size;
     this.#inode = fstatSync(file).ino;
-    this.#sample = this.#sampleLogEnd();
-  }
-
-  #sampleLogEnd(): LogSample {
-    const at = Math.max(0, this.#size - SAMPLE_LENGTH);
-    const bytes = Buffer.alloc(this.#size - at);
-    readSync(this.#file, bytes, 0, bytes.length, at);
-    return { at, bytes };
+    this.#sample = sample ?? sampleLogEnd({ file, size });
   }
 
   #renewLockAndCheckLog(): void {
@@ -329,4 +323,11 @@ export class FileStore implements Store {
       isLogLost: true,
     };
   }
+}
+
+function sampleLogEnd({ file, size }: OpenLog): LogSample {
+  const at = Math.max(0, size - SAMPLE_LENGTH);
+  const bytes = Buffer.alloc(size - at);
+  readSync(file, bytes, 0, bytes.length, at);
+  return { at, bytes };
 }

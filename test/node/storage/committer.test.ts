@@ -90,3 +90,22 @@ it('Committer rebuilds a lost log from memory before it confirms a write', () =>
   reportLoss('lost', true);
   expect(notifications).toEqual([1, 1, 2, 'lost']);
 });
+
+it.each([
+  [1, 'synced'],
+  [2, 'lost'],
+])('Committer tries once to rebuild a lost snapshot (losses: %i)', (losses, outcome) => {
+  const written: Batch[] = [];
+  const outcomes: string[] = [];
+  const committer = new Committer({
+    store: {
+      write: (batch, done) => (written.push(batch) <= losses ? done('lost', true) : done()),
+    } as Store,
+    soon: (callback) => callback(),
+    onSynced: () => outcomes.push('synced'),
+    onFailed: (problem) => outcomes.push(problem),
+    remembered: () => 2,
+  });
+  committer.write({ type: 'disk.snapshot', snapshot: 1 });
+  expect([written.map(({ snapshot }) => snapshot), outcomes]).toEqual([['1', '2'], [outcome]]);
+});

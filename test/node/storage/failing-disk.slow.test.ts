@@ -269,3 +269,13 @@ it('a backup survives a failure of any file system call during backup and restor
     disk = new FailingDisk();
   }
 });
+
+it('a store detects a truncation right after a snapshot replaces the log', async () => {
+  const { store } = openStore(disk.directory);
+  disk.onCall = (name) => {
+    if (name === 'fsync') truncateSync(join(disk.directory, 'data/n0/log'));
+  };
+  const problem = await new Promise((done) => store.write({ snapshot: '1', records: [] }, done));
+  store.close();
+  expect(problem).toEqual(expect.stringContaining('was truncated'));
+});
