@@ -1,8 +1,10 @@
 import { EventEmitter, once } from 'node:events';
 import { expect, it } from '@jest/globals';
 import { createInProcessNode } from '../../src/service/replica/in-process-node.ts';
+import type { SidecarNode } from '../../src/node/api/sidecar.ts';
 import type { Body } from '../../src/node/wire/message.ts';
 import { createLinKvProgram } from '../support/raft/raft-test.ts';
+import { waitUntil } from '../support/wait-until.ts';
 
 it('a stopping node answers requests in flight and rejects new requests', async () => {
   const sent: Body[] = [];
@@ -52,4 +54,37 @@ it('a node stops without logging a warning about requests that are waiting for a
   node.receive({ src: 'c1', dest: 'n0', body: { type: 'read', msg_id: 1, key: 1 } });
   await node.stop();
   expect(logs).toEqual(['ended: undefined']);
+});
+
+it('a restarted node ignores the reply to a request that it forwarded before the restart', async () => {
+  const msgIds: unknown[] = [];
+  const startAndForward = () => {
+    let host!: SidecarNode;
+    const startSidecar = (sidecarNode: SidecarNode) => {
+      host = sidecarNode;
+      return { receive: () => false, hear() {}, async leave() {}, stop() {} };
+    };
+    const node = createInProcessNode(
+      { ...createLinKvProgram(), startSidecar },
+      {
+        nodeId: 'n0',
+        nodeIds: ['n0', 'n1'],
+        log: () => {},
+        send: ({ body }, msgId) => body.type === 'send' && msgIds.push(msgId),
+        onStart: () => {},
+        onEnd: () => {},
+      },
+    );
+    return { node, reply: host.ask('n1', { type: 'send' }) };
+  };
+  await startAndForward().node.stop();
+  const stoppedAt = performance.now();
+  await waitUntil(() => performance.now() > stoppedAt + 1); // The incarnation is the time.
+  const { node, reply } = startAndForward();
+  for (const [index, id] of ['old', 'new'].entries()) {
+    const body = { type: 'send_ok', in_reply_to: msgIds[index], id };
+    node.receive({ src: 'n1', dest: 'n0', body });
+  }
+  await node.stop();
+  expect(await reply).toMatchObject({ id: 'new' });
 });
