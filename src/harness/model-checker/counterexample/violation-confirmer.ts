@@ -1,6 +1,6 @@
 import { createMachineTarget } from '../../stepper/machine-target.ts';
 import type { Turns } from '../../stepper/turns.ts';
-import type { EventId } from '../model/ids.ts';
+import { type EventId, INITIAL_STATE } from '../model/ids.ts';
 import type { PreparedSearch } from '../prepare.ts';
 import type { ReplayContext } from '../properties/check-symmetry.ts';
 import { type Settling, checkSettling, checkSettlingAfter } from '../properties/settling.ts';
@@ -135,7 +135,7 @@ export class ViolationConfirmer {
     const steps = search.getTrace(state);
     const waiting = [...networks.getMessages(getNetwork(search.read(state)))];
     const trace = {
-      start: search.read(0),
+      start: search.read(INITIAL_STATE),
       steps,
       waiting: bounds.links === 'latest' ? waiting : undefined,
       transitions,

@@ -6,6 +6,8 @@ import type { EndpointId } from '../../../node/wire/message.ts';
  */
 type Id<Kind> = number & { readonly idKind?: Kind };
 
+/** A state of the whole cluster that a search has found. */
+export type ClusterStateId = Id<'cluster state'>;
 /** The local state of one node. */
 export type NodeStateId = Id<'node state'>;
 /** What the view shows of one node. */
@@ -19,6 +21,7 @@ export type NetworkId = Id<'network'>;
 /** The status of every client operation. */
 export type HistoryId = Id<'history'>;
 
+export const INITIAL_STATE: ClusterStateId = 0;
 /** Stands for the view of a node that is stopped or has no view yet. */
 export const NO_VIEW_ID: ViewId = 0;
 export const NO_MESSAGES: MessageListId = 0;

@@ -1,7 +1,11 @@
 import { GrowableInt32Array } from './interning.ts';
+import type { ClusterStateId } from '../model/ids.ts';
 
 /** The target of a transition that wasn't explored because it exceeds a bound. */
-export const OUT_OF_BOUNDS = -1;
+export const OUT_OF_BOUNDS: ClusterStateId = -1;
+
+/** Ends a linked list of edges. */
+const NO_EDGE = -1;
 
 /**
  * The fault-free transitions of a search, stored as adjacency lists. Source states must be added in
@@ -13,11 +17,11 @@ export class FaultFreeTransitions {
   #count = 0;
 
   /** Starts the adjacency list of the next source state. */
-  startState(state: number): void {
+  startState(state: ClusterStateId): void {
     this.#offsets.set(state, this.#count);
   }
 
-  add(target: number): void {
+  add(target: ClusterStateId): void {
     this.#targets.set(this.#count++, target);
   }
 
@@ -28,13 +32,13 @@ export class FaultFreeTransitions {
    * @param count The number of states.
    */
   createBackwardReachability(count: number): {
-    has: (state: number) => boolean;
-    mark: (state: number) => void;
+    has: (state: ClusterStateId) => boolean;
+    mark: (state: ClusterStateId) => void;
   } {
     const marked = new Uint8Array(count);
     // Linked lists of incoming edges: `last` holds the head for each state, and `previous` the next
     // edge in the list.
-    const last = new Int32Array(count).fill(-1);
+    const last = new Int32Array(count).fill(NO_EDGE);
     const previous = new Int32Array(this.#count);
     const sources = new Int32Array(this.#count);
     this.#offsets.set(count, this.#count);
@@ -54,7 +58,7 @@ export class FaultFreeTransitions {
         for (let current = stack.pop(); current !== undefined; current = stack.pop()) {
           if (marked[current]) continue;
           marked[current] = 1;
-          for (let edge = last[current]!; edge !== -1; edge = previous[edge]!) {
+          for (let edge = last[current]!; edge !== NO_EDGE; edge = previous[edge]!) {
             stack.push(sources[edge]!);
           }
         }
@@ -63,7 +67,7 @@ export class FaultFreeTransitions {
   }
 
   /** Returns whether any transition from a state exceeds a bound. */
-  exceedsBound(state: number): boolean {
+  exceedsBound(state: ClusterStateId): boolean {
     for (let edge = this.#offsets.get(state); edge < this.#offsets.get(state + 1); edge++) {
       if (this.#targets.get(edge) === OUT_OF_BOUNDS) return true;
     }
