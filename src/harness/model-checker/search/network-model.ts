@@ -6,7 +6,10 @@ import { PairCache, TupleInterner } from './interning.ts';
 export interface LinkRules {
   /** Whether the order of messages on a link matters. */
   isOrdered: boolean;
-  /** Whether a message stays in flight after every delivery, so identical messages count as one. */
+  /**
+   * Whether a message stays in flight after every delivery, so identical messages count as one.
+   * Only tests set this, to match TLA+ specifications.
+   */
   keepsDelivered: boolean;
   /** Whether a message stays in flight after a delivery that has no effect. */
   keepsIgnored: boolean;
@@ -193,6 +196,7 @@ export class NetworkModel {
     return limited;
   }
 
+  /** Omits the message at `position`. On `latest` links, also omits its link's earlier messages. */
   #getRemainingMessages(network: NetworkId, position: number): EventId[] {
     const messages = this.copyMessages(network);
     if (!this.links.keepsOnlyLatest) return messages.toSpliced(position, 1);
@@ -223,10 +227,12 @@ export class NetworkModel {
     const isRepeated =
       (cause === 'repeating timer' && (this.#allowsLossyMerges || !isOrdered)) ||
       (cause === 'timer' && this.#allowsLossyMerges && isStubborn);
+    const limit = isRepeated ? 1 : MAX_IDENTICAL_MESSAGES;
     const fresh = added.filter((message, position) => {
       const waiting = countEquivalent(before, message);
       const copies = countEquivalent(added.slice(0, position + 1), message);
-      return copies > waiting || waiting + copies <= (isRepeated ? 1 : MAX_IDENTICAL_MESSAGES);
+      // A copy with no counterpart in flight is always added, even above the limit.
+      return copies > waiting || waiting + copies <= limit;
     });
     if (fresh.length === added.length) return [...before, ...added];
     // On stubborn links, ignored messages stay in flight, so enforcing the limit would block the
