@@ -99,11 +99,13 @@ export const FINDING_TYPES = {
   ...DIAGNOSES,
 
   // Reported by checkers.
+  'empty-transaction-graph': {},
   'future-read': {},
   hidden: { label: 'not replicated', isMissingValue: true },
   lost: { isMissingValue: true },
   mute: { label: 'failed final read' },
   'no success': {},
+  'nothing added': {},
   unavailable: {},
   unfilled: { label: 'empty reads' },
   unseen: {},

@@ -5,6 +5,7 @@ import { runSimulation, type Simulation } from '../runner/simulate.ts';
 import type { PlannedOperation, TestOptions } from '../runner/test-options.ts';
 import type { Budget } from './budget.ts';
 import { SimulationSeries } from './simulation-series.ts';
+import type { FindingType } from '../checkers/finding-types.ts';
 
 /** A test whose faults and operations are fixed, not random. */
 export interface PlannedTest extends TestOptions {
@@ -94,7 +95,10 @@ export class ShrinkingTest {
 }
 
 /** Finding types that can occur merely because a test has few operations. */
-const SMALL_TEST_ARTIFACTS = new Set(['no success', 'unavailable']);
+const SMALL_TEST_ARTIFACTS: ReadonlySet<string> = new Set<FindingType>([
+  'no success',
+  'unavailable',
+]);
 
 /**
  * Returns the findings of which a smaller test must reproduce at least one. Prefers findings that

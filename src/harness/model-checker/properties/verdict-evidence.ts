@@ -4,9 +4,13 @@ import { clipLogLine } from '../../cluster/hosts/logged-errors.ts';
 import type { Operation, Workload } from '../../workloads/workload.ts';
 import { isRead, isWrite } from '../operations.ts';
 import type { OperationStatus } from './operation-status.ts';
+import type { FindingType } from '../../checkers/finding-types.ts';
 
 /** The inconclusive findings that only mean that a short history has nothing more to check. */
-const NOTHING_TO_CHECK = new Set(['nothing added', 'empty-transaction-graph']);
+const NOTHING_TO_CHECK: ReadonlySet<string> = new Set<FindingType>([
+  'nothing added',
+  'empty-transaction-graph',
+]);
 
 /** The errors with which a correct node rejects a `cas`, or a read of a missing key. */
 const UNMET_CONDITIONS = new Set<unknown>(['precondition-failed', 'key-does-not-exist']);

@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-import { kafkaAnomalies } from '../../../../src/harness/checkers/kafka/kafka-anomaly.ts';
-import { ANOMALIES } from '../../../../src/harness/checkers/transactions/anomalies/anomaly-types.ts';
-import { MISSED_OWN_WRITE } from '../../../../src/harness/checkers/transactions/anomalies/missed-own-writes.ts';
-import { ProtocolWarningCollector } from '../../../../src/harness/cluster/network/protocol-warnings.ts';
-import { FINDING_TYPES } from '../../../../src/harness/checkers/finding-types.ts';
+import { kafkaAnomalies } from '../../../src/harness/checkers/kafka/kafka-anomaly.ts';
+import { ANOMALIES } from '../../../src/harness/checkers/transactions/anomalies/anomaly-types.ts';
+import { MISSED_OWN_WRITE } from '../../../src/harness/checkers/transactions/anomalies/missed-own-writes.ts';
+import { ProtocolWarningCollector } from '../../../src/harness/cluster/network/protocol-warnings.ts';
+import { FINDING_TYPES } from '../../../src/harness/checkers/finding-types.ts';
 
-const root = join(import.meta.dirname, '../../../..');
+const root = join(import.meta.dirname, '../../..');
 const read = (...path: string[]) => readFileSync(join(root, ...path), 'utf8');
 
 const documented = [
