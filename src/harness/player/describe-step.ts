@@ -4,7 +4,8 @@ import { formatWordList } from '../utils/format.ts';
 import type { Frame, NodeFrame } from './frame.ts';
 import { type ScenarioStep, parseStep } from '../stepper/step.ts';
 import { formatReplyLabel } from '../stepper/label.ts';
-import type { StepEffect, StepperMessage } from '../stepper/stepper.ts';
+import type { StepEffect } from '../stepper/stepper.ts';
+import type { StepperMessage } from '../stepper/message-router.ts';
 
 /** If a step sends more distinct messages than this, only their count is reported. */
 const MAX_LISTED_MESSAGES = 4;

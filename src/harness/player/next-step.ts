@@ -1,6 +1,6 @@
 import { formatMessageStep } from '../stepper/message-steps.ts';
 import type { MessageVerb } from '../stepper/step.ts';
-import type { StepperMessage } from '../stepper/stepper.ts';
+import type { StepperMessage } from '../stepper/message-router.ts';
 import type { Frame, NodeFrame } from './frame.ts';
 
 /** Returns a `deliver` step for each in-flight message. */

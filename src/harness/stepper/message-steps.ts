@@ -1,7 +1,7 @@
 import { toCanonicalJson } from '../../node/wire/canonical-json.ts';
 import type { Message } from '../../node/wire/message.ts';
 import { type MessageVerb, type ScenarioStep, formatStep } from './step.ts';
-import type { StepperMessage } from './stepper.ts';
+import type { StepperMessage } from './message-router.ts';
 
 /** Anything that lists the in-flight messages in send order, such as a `Stepper`. */
 export interface InFlight {

@@ -1,6 +1,6 @@
 import type { MessageVerb } from '../../harness/stepper/step.ts';
 import { formatMessageStep } from '../../harness/stepper/message-steps.ts';
-import type { StepperMessage } from '../../harness/stepper/stepper.ts';
+import type { StepperMessage } from '../../harness/stepper/message-router.ts';
 import { MessageArrow } from '../shared/ring/message-arrow.tsx';
 import { type ClusterLayout, getPointOnMessagePath, type Point } from '../shared/ring/layout.ts';
 import type { PlacedMessage } from './place-messages.ts';

@@ -1,4 +1,4 @@
-import type { StepperMessage } from '../../harness/stepper/stepper.ts';
+import type { StepperMessage } from '../../harness/stepper/message-router.ts';
 import {
   type ClusterLayout,
   getPointOnMessagePath,

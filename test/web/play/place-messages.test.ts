@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import type { StepperMessage } from '../../../src/harness/stepper/stepper.ts';
+import type { StepperMessage } from '../../../src/harness/stepper/message-router.ts';
 import { placeMessages } from '../../../src/web/play/place-messages.ts';
 import { placeCaptions } from '../../../src/web/shared/ring/captions.ts';
 import { layOutRing } from '../../../src/web/shared/ring/layout.ts';
