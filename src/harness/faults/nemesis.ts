@@ -8,7 +8,7 @@ interface NemesisOptions extends Omit<FaultTarget, 'countEffect' | 'recordDrop'>
   /** Records the start or end of a fault in the history. */
   record: (f: string, value: unknown) => void;
   /** Notified of dropped messages and partition changes. */
-  journals: Iterable<Journal>;
+  journals: readonly Journal[];
 }
 
 /** Injects and heals faults according to a schedule, and counts their effects. */
