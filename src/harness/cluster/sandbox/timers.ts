@@ -36,12 +36,13 @@ class NodeTimer {
   }
 
   refresh(): this {
+    if (this.#isClosed) return this;
     const { timers } = this.#sandbox;
     timers.clearTimeout(this.#timer);
     this.#timer = timers.setTimeout(() => {
       this.#timer = undefined;
       this.#callback();
-      if (this.#isInterval && !this.#isClosed) this.refresh();
+      if (this.#isInterval) this.refresh();
     }, this.#delayMs);
     return this;
   }

@@ -122,6 +122,16 @@ describe('the sandbox of a simulated node', () => {
       120,
     ],
     [
+      'refresh of a cleared timer',
+      (report) => {
+        const cleared = setTimeout(report, 10);
+        clearTimeout(cleared);
+        cleared.refresh();
+        setTimeout(report, 30);
+      },
+      30,
+    ],
+    [
       'nextTick and microtasks',
       (report) => process.nextTick(() => queueMicrotask(() => report(1))),
       0,
