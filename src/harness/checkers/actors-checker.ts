@@ -31,13 +31,13 @@ interface Audit {
   reached?: string[];
 }
 
-/** The actor that was audited, and the client process that asked. */
+/** The actor that was audited, and the client process that requested the audit. */
 interface AuditSource {
   actor: unknown;
   process: number;
 }
 
-/** What the audits show about the events that clients sent. */
+/** The audits' evidence about the events that clients sent. */
 interface AppliedEvents {
   /** How many times each event was applied, by idempotency key. */
   applyCounts: ReadonlyMap<string, number>;

@@ -1,4 +1,4 @@
-/** What the harness knows about a type of finding. */
+/** The properties of a type of finding. */
 export interface FindingTraits {
   /** The name to show for an obscure type. The type can't change, because programs match it. */
   label?: string;

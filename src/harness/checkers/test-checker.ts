@@ -16,7 +16,7 @@ import { getFindingTraits, hasType } from './finding-types.ts';
 /** Statistics about a run that can't be derived from its history. */
 type RunStats = Pick<Results, 'net' | 'nemesis' | 'unanswered'>;
 
-/** What the harness observed during a run, apart from its history. */
+/** The harness's observations of a run, apart from its history. */
 interface RunObservations {
   /**
    * Why the test stopped early, if it did. It replaces the checkers' findings, because data that

@@ -46,7 +46,7 @@ export class MessageRouter {
     this.#options = options;
   }
 
-  /** Delivers a message to a client at once. Labels any other message, and puts it in flight. */
+  /** Delivers a message to a client immediately. Labels any other message, and puts it in flight. */
   send(message: Message): void {
     const { clients, turns, hold, onEffect } = this.#options;
     this.#checkDestination(message);

@@ -81,7 +81,7 @@ export class ViolationConfirmer {
     const inSearch = yield* checkSettling(this.#prepared, this.#search.read(state));
     if (inSearch === 'settles') return { kind: 'settles' };
     const replay = this.#replay(state);
-    // The search can delay an operation's later requests, but a live client sends them at once.
+    // The search can delay an operation's later requests, but a live client sends them immediately.
     const mayNeedDelay = inSearch === 'stuck' && this.#hasFollowUpRequest(state);
     if (!replay) {
       this.hasFailedReplay = true;
@@ -144,7 +144,7 @@ export class ViolationConfirmer {
     const subject = createMachineTarget(program, workload, suspected !== undefined);
     const live = replayTrace(trace, subject, initialSteps);
     if (!live) return undefined;
-    // Nodes that never began to wait can't show that the wait ends.
+    // Nodes that never started waiting can't show that the wait ends.
     if (!suspected && !live.unsettled && invariants.isWaiting(search.read(state))) return undefined;
     const { choices } = live;
     return { choices, steps: steps.length, violations: findScenarioViolations(subject, choices) };

@@ -10,7 +10,7 @@ type Id<Kind> = number & { readonly idKind?: Kind };
 export type ClusterStateId = Id<'cluster state'>;
 /** The local state of one node. */
 export type NodeStateId = Id<'node state'>;
-/** What the view shows of one node. */
+/** The view of one node. */
 export type ViewId = Id<'view'>;
 /** An input to one node. The ID of a message is the ID of its delivery event. */
 export type EventId = Id<'event'>;

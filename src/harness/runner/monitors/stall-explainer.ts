@@ -74,7 +74,7 @@ export class StallExplainer {
     this.#context = context;
   }
 
-  /** Explains why a node that replies to other requests doesn't reply to those of one type. */
+  /** Explains why a node that replies to other requests doesn't reply to requests of one type. */
   explainStall(type: string, stall: RequestStall, { replies }: ReplyStats): string {
     const repliedText = formatWordList(
       [...replies].map(([name, { count }]) => formatCountedNoun(count, `${name} request`)),
@@ -184,7 +184,7 @@ function describeErrorReply({ node, downstreamRpc }: Stall): string | undefined 
   return `${dest} rejected ${quote(body)} (${String(reply.text ?? quote(reply))}). Check that ${node} still replies to the client after this error`;
 }
 
-/** Describes nodes that each wait for the next one to answer the same request. */
+/** Describes nodes that each wait for the next one to reply to the same request. */
 export function describeWaitCycle(cycle: readonly EndpointId[], request: Body): string {
   const edges = cycle.map(
     (node, index) => `${node} waits for ${cycle[(index + 1) % cycle.length]}`,

@@ -40,7 +40,7 @@ export const parseStoredKey = (key: string): [actorId: string, clientKey: string
 
 export const getKeyActorId = (key: string): string => parseStoredKey(key)[0];
 
-/** Returns how all stored keys of an actor begin. A comma follows. */
+/** Returns the prefix of all stored keys of an actor. A comma follows. */
 export const getActorKeyPrefix = (actorId: string): string => `[${JSON.stringify(actorId)}`;
 
 /** @param beganAt the actor's creation time, which distinguishes actors that have had the same ID */
