@@ -1,3 +1,4 @@
+import type { Log } from '../../../node/api/log.ts';
 import { TransientError } from './database-error.ts';
 import {
   CONNECT_TIMEOUT_MS,
@@ -12,29 +13,52 @@ import { withTimeout } from './timing.ts';
 /** The two times are equal only during the first statement of a transaction. */
 const FIND_OPEN_TRANSACTION = 'SELECT WHERE transaction_timestamp() <> statement_timestamp()';
 
+const ADVICE =
+  'Run COMMIT or ROLLBACK before you release a client, and never send BEGIN with pool.query().';
+
 /**
- * Checks a connection out of an application's pool. The pool doesn't reset its connections, and in a
- * transaction that the application has left open, writes would succeed without ever committing.
+ * Returns a function that checks a connection out of an application's pool. The pool doesn't reset
+ * its connections, and in a transaction that the application has left open, writes would succeed
+ * without ever committing. The function rejects with a `TransientError` for such a connection.
  *
- * @throws TransientError if the connection is in a transaction
+ * Some applications, and especially their tests, run every query in a transaction on purpose. If
+ * the pool has only one connection, or has never had one outside a transaction, it only warns.
  */
-export async function borrowConnection(pool: PostgresPool): Promise<PostgresConnection> {
-  const connection = await pool.connect();
+export function createBorrower(
+  pool: PostgresPool & { options?: { max?: number } },
+  log?: Log,
+): () => Promise<PostgresConnection> {
+  let hasSeenAutocommit = false;
+  let hasWarned = false;
+  return async () => {
+    const connection = await pool.connect();
+    if (!(await isInTransaction(connection))) hasSeenAutocommit = true;
+    else if (hasSeenAutocommit && pool.options?.max !== 1) {
+      connection.release(false); // Closing it would discard the application's own writes.
+      throw new TransientError(`a connection in the pool has an open transaction. ${ADVICE}`);
+    } else if (!hasWarned) {
+      hasWarned = true;
+      const text =
+        'A connection in the pool has an open transaction. Unless it commits, acknowledged events are lost.';
+      log?.(`${text} ${ADVICE}`, 'warning');
+    }
+    return connection;
+  };
+}
+
+/** Closes the connection if the check fails. */
+async function isInTransaction(connection: PostgresConnection): Promise<boolean> {
   // A wrapper may start and commit a transaction for each query.
-  if (!isDriverClient(connection)) return connection;
+  if (!isDriverClient(connection)) return false;
   ignoreConnectionErrors(connection);
   try {
     const rows = await withTimeout(
       queryRows(connection, FIND_OPEN_TRANSACTION),
       CONNECT_TIMEOUT_MS,
     );
-    if (rows.length === 0) return connection;
+    return rows.length > 0;
   } catch (error) {
     destroyConnection(connection);
     throw error;
   }
-  connection.release(false); // Closing it would discard the application's own writes.
-  throw new TransientError(
-    'a connection in the pool has an open transaction. Run COMMIT or ROLLBACK before you release a client, and never send BEGIN with pool.query().',
-  );
 }
