@@ -52,7 +52,7 @@ test('serve rejects two keys that match the data of a standalone machine until i
   await alone.send('1', { type: 'add', item: 'tea' });
   await alone.close();
   const stored = join(options.dataDir, 'n0');
-  const serveBoth = () => serve({ wishlist: cart, cart }, options);
+  const serveBoth = () => serve({ wishlist: cart.provide({}), cart }, options);
   await expect(serveBoth().then(({ close }) => close())).rejects.toThrow(stored);
   mkdirSync(join(options.dataDir, 'cart'));
   renameSync(stored, join(options.dataDir, 'cart', 'n0'));
@@ -60,6 +60,14 @@ test('serve rejects two keys that match the data of a standalone machine until i
   expect((await shop.cart.get('1')).context.items).toEqual(['tea']);
   await expect(shop.wishlist.get('1')).rejects.toMatchObject({ reason: 'key-does-not-exist' });
   await shop.close();
+});
+
+test('serve warns that two keys for one machine share the data that it wrote alone', async () => {
+  const logs: string[] = [];
+  const options = { ...createOptions(), log: (text: string) => logs.push(text) };
+  await (await serve(cart, options)).close();
+  await (await serve({ basket: cart, cart }, options)).close();
+  expect(logs).toContainEqual(expect.stringContaining('share all their data'));
 });
 
 test('serve rejects a standalone machine if it previously ran under a key', async () => {

@@ -1,5 +1,6 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { Log } from '../../node/api/log.ts';
 import { getNodeDirectory, getLogPath } from '../../node/storage/files.ts';
 import type { EndpointId } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
@@ -10,6 +11,8 @@ export interface StoredService {
   kind: string;
   /** Whether the service is a machine without an `id`, so that its `kind` depends on its key. */
   isAnonymous?: boolean;
+  /** The machine, module, or definition that the application passed. */
+  source?: object;
 }
 
 const MAX_HEADER_BYTES = 4096;
@@ -20,12 +23,13 @@ const MAX_HEADER_BYTES = 4096;
  *
  * @returns the directories by key
  * @throws UsageError if a service would start empty although its data exists under another key,
- *   or if the data in `dataDir` itself matches several services
+ *   or if the data in `dataDir` itself matches services with different code
  */
 export function assignDataDirectories(
   services: ReadonlyMap<string, StoredService>,
   dataDir: string,
   nodeId: EndpointId,
+  log: Log,
 ): Map<string, string> {
   const rootKind = readKind(dataDir, nodeId);
   const directories = new Map<string, string>();
@@ -34,10 +38,13 @@ export function assignDataDirectories(
   }
   const rootKeys = [...directories.keys()].filter((key) => directories.get(key) === dataDir);
   if (rootKeys.length > 1) {
-    throw new UsageError(
+    const text =
       `The data in ${getNodeDirectory(dataDir, nodeId)} could belong to "${rootKeys.join('" or "')}". ` +
-        `Move that directory to ${getNodeDirectory(join(dataDir, 'KEY'), nodeId)}, where KEY is the service that wrote it.`,
-    );
+      `Move that directory to ${getNodeDirectory(join(dataDir, 'KEY'), nodeId)}, where KEY is the service that wrote it.`;
+    const sources = new Set(rootKeys.map((key) => services.get(key)?.source));
+    if (sources.size > 1) throw new UsageError(text);
+    // Keys with the same code work as one service, so all of them may have written to it.
+    log(`${text} Until then, these keys share all their data.`, 'warning');
   }
   const inUse = new Set(directories.values());
   const unused = [dataDir, ...listEntries(dataDir)].filter((path) => !inUse.has(path));
