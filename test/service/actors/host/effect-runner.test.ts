@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, jest, test } from '@jest/globals';
+import fc from 'fast-check';
 import { enqueueActions, fromCallback, fromPromise, setup } from 'xstate';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../../src/service/actors/actors-node.ts';
@@ -13,6 +14,7 @@ import {
   createDeferred,
   flushPromises,
 } from '../../../support/actors/actor-host-fixture.ts';
+import { runs } from '../../../support/runs.ts';
 
 // These mocks let the code under test try to terminate the process without ending the test run.
 jest.spyOn(process, 'kill').mockReturnValue(true);
@@ -231,21 +233,25 @@ test.each([
   },
 );
 
-/** Creates a mailing that spawns `count` calls for each `add`, and runs one call at a time. */
-function createMailing(call: () => Promise<void>, count = 1): ActorHostFixture {
+/** Creates a mailing that spawns `count` calls for each `add`, with the event's `id` as input. */
+function createMailing(
+  call: (args: { input: string; signal: AbortSignal }) => Promise<void>,
+  count = 1,
+  concurrency = 1,
+): ActorHostFixture {
   const machine = setup({ actors: { mail: fromPromise(call) } }).createMachine({
     initial: 'sending',
     states: { sending: { on: { cancel: 'canceled' } }, canceled: { type: 'final' } },
     on: {
       add: {
-        actions: enqueueActions(({ enqueue }) => {
+        actions: enqueueActions(({ enqueue, event }) => {
           for (let index = 0; index < count; index++)
-            enqueue.spawnChild('mail', { id: crypto.randomUUID() });
+            enqueue.spawnChild('mail', { id: crypto.randomUUID(), input: event['id'] });
         }),
       },
     },
   });
-  return new ActorHostFixture(machine, { limits: { mail: { concurrency: 1 } } });
+  return new ActorHostFixture(machine, { limits: { mail: { concurrency } } });
 }
 
 test.each(['cancel', 'end'])(
@@ -276,4 +282,44 @@ test('a long queue of promises that throw synchronously does not overflow the st
   first.resolve();
   await flushPromises();
   expect(callCount).toBe(1500);
+});
+
+test('any sequence of calls and cancellations uses every permit and starts no canceled call', async () => {
+  const size = fc.integer({ min: 1, max: 3 });
+  const step = fc.tuple(
+    fc.constantFrom('a', 'b'),
+    fc.constantFrom('add', 'add', 'resolve', 'cancel', 'end'),
+  );
+  const sequence = fc.array(step, { minLength: 4 });
+  const property = fc.asyncProperty(size, size, sequence, async (count, concurrency, steps) => {
+    const calls: { id: string; signal: AbortSignal; resolve(): void }[] = [];
+    const fixture = createMailing(
+      ({ input: id, signal }) => new Promise((resolve) => calls.push({ id, signal, resolve })),
+      count,
+      concurrency,
+    );
+    const unfinished = { a: 0, b: 0 };
+    let running: typeof calls = [];
+    for (const [id, type] of steps) {
+      await fixture.start(id);
+      const oldest = running.find((call) => call.id === id);
+      if (type === 'add') {
+        await fixture.send(id, { type, id } as never);
+        unfinished[id] += count;
+      } else if (type !== 'resolve') {
+        await (type === 'end' ? fixture.end(id) : fixture.send(id, { type }));
+        unfinished[id] = 0;
+      } else if (oldest) {
+        oldest.resolve();
+        running = running.filter((call) => call !== oldest);
+        unfinished[id]--;
+      }
+      await fixture.pass(1);
+      expect(calls.map(({ signal }) => signal.aborted)).not.toContain(true);
+      running = [...running.filter(({ signal }) => !signal.aborted), ...calls.splice(0)];
+      expect(running).toHaveLength(Math.min(concurrency, unfinished.a + unfinished.b));
+      if (type === 'cancel' || type === 'end') await fixture.end(id); // Frees the ID for the next step.
+    }
+  });
+  await fc.assert(property, { numRuns: runs(30, 200) });
 });
