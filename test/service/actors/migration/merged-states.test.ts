@@ -1,7 +1,9 @@
 import { expect, test } from '@jest/globals';
+import fc from 'fast-check';
 import { type AnyStateMachine, assign } from 'xstate';
 import type { Renamed } from '../../../../src/service/actors/machine-module.ts';
 import { createOrder, deploy, startWith } from '../../../support/actors/deployments.ts';
+import { runs } from '../../../support/runs.ts';
 
 const withStates = (states: object) => ({ initial: Object.keys(states)[0], states });
 const create = (states: object) =>
@@ -69,4 +71,29 @@ test('removing an entry that was added late does not block the actors that it re
   await deploy(fixture, next, { renamed: { packing: 'picking' } });
   await deploy(fixture, next);
   expect(fixture.view('1')).toMatchObject({ status: 'active', value: 'picking' });
+});
+
+test('a rollback of any mix of renames and merges undoes only the renames', async () => {
+  const scenario = fc.record({
+    // The actor starts in the first state. Every merge is into `packing`.
+    names: fc.shuffledSubarray(['packing', 'review', 'hold'], { minLength: 3 }),
+    successors: fc.record<Record<string, string>>({
+      packing: fc.constant('packing'),
+      review: fc.constantFrom('review', 'audit', 'packing'),
+      hold: fc.constantFrom('hold', 'paused', 'packing'),
+    }),
+    parent: fc.constantFrom('open', 'active'),
+  });
+  const createNested = (parent: string, names: string[]) =>
+    create({ [parent]: withStates(Object.fromEntries(names.map((name) => [name, {}]))) });
+  const property = fc.asyncProperty(scenario, async ({ names, successors, parent }) => {
+    const renamed: Renamed = parent === 'open' ? {} : { open: parent };
+    for (const name of names)
+      if (successors[name] !== name) renamed[`open.${name}`] = `${parent}.${successors[name]}`;
+    const newNames = names.map((name) => successors[name]!);
+    const [old, next] = [createNested('open', names), createNested(parent, newNames)];
+    const expected = newNames[0] === 'packing' ? 'packing' : names[0];
+    expect(await rollBack(old, [next, renamed])).toEqual({ open: expected });
+  });
+  await fc.assert(property, { numRuns: runs(30, 200) });
 });
