@@ -248,3 +248,37 @@ test('any sequence of deployments and rollbacks conserves money', async () => {
   });
   await fc.assert(property, { numRuns: runs(100), examples: [[skipsVersion]] });
 });
+
+test('any sequence of rollbacks to a hook converts an actor at most once', async () => {
+  const scenario = fc.record({
+    isCreatedInCents: fc.boolean(),
+    checksVersion: fc.boolean(),
+    modifiesArgument: fc.boolean(),
+    laterState: fc.constantFrom('open', 'active'),
+    deposits: fc.array(fc.option(fc.nat(9)), { minLength: 2, maxLength: 4 }),
+  });
+  const property = fc.asyncProperty(scenario, async (options) => {
+    const { isCreatedInCents, checksVersion, modifiesArgument, laterState, deposits } = options;
+    const migrate: Migrate = ({ version, context }) => {
+      if (checksVersion && version !== '1') return undefined;
+      const converted = { balance: context.balance * 100 };
+      return { context: modifiesArgument ? Object.assign(context, converted) : converted };
+    };
+    const { deposit, deploy } = await (isCreatedInCents
+      ? openAccount('2', 50, migrate, 100)
+      : openAccount('1'));
+    await deploy(v2, { migrate });
+    let total = 50;
+    // Alternates between version 3, which keeps the unit and has no hook, and version 2.
+    for (const [index, dollars] of deposits.entries()) {
+      const result = await (index % 2 === 1
+        ? deploy(v2, { migrate })
+        : deploy(createAccount('3', 100, laterState), { renamed: { open: laterState } }));
+      expect(result).toEqual(['active', total * 100]);
+      if (dollars === null) continue;
+      await deposit(dollars);
+      total += dollars;
+    }
+  });
+  await fc.assert(property, { numRuns: runs(30, 200) });
+});
