@@ -2,11 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
+import fc from 'fast-check';
 import { serve } from 'maelstate/service';
 import { type AnyStateMachine, assign, createMachine, raise, sendTo, setup } from 'xstate';
 import { waitUntil } from '../../../support/wait-until.ts';
 import { actorRef } from '../../../../src/service/actors/messaging/reference.ts';
 import type { ActorHistory } from '../../../../src/service/actors/queries/follow-actor.ts';
+import { runs } from '../../../support/runs.ts';
 
 const dataDir = mkdtempSync(join(tmpdir(), 'history-'));
 afterAll(() => rmSync(dataDir, { recursive: true }));
@@ -120,4 +122,45 @@ test.each([
   const source = await copyAsTest();
   await accounts.close();
   expect(source).toContain(`actors.send("a", {type:"credit",data:${expected}})`);
+});
+
+test('the copied test has no bytes from outside a view, for any sequence of containers', async () => {
+  const view = fc.constantFrom<(buffer: ArrayBuffer, at: number) => ArrayBufferView>(
+    (buffer, at) => new Uint8Array(buffer, at, 8),
+    (buffer, at) => new Uint16Array(buffer, at, 4),
+    (buffer, at) => new DataView(buffer, at, 8),
+    (buffer, at) => Buffer.from(buffer, at, 8),
+  );
+  const container = fc.constantFrom<(inner: unknown) => unknown>(
+    (inner) => ({ inner }),
+    (inner) => [inner, inner],
+    (inner) => new Set([inner]),
+    (inner) => new Map([[inner, inner]]),
+    (inner) => Object.assign(Object.create(null), { inner }),
+    (inner) => new Error('Declined', { cause: inner }),
+  );
+  const scenario = fc.record({
+    createView: view,
+    offset: fc.constantFrom(0, 8, 16),
+    containers: fc.array(container, { maxLength: 3 }),
+  });
+  const { accounts, copyAsTest } = await start(createAccount([]));
+  const property = fc.asyncProperty(scenario, async ({ createView, offset, containers }) => {
+    const copySend = async (outsideByte: number) => {
+      const { buffer } = new Uint8Array(24).fill(outsideByte).fill(1, offset, offset + 8);
+      const data = containers.reduce<unknown>(
+        (inner, wrap) => wrap(inner),
+        createView(buffer, offset),
+      );
+      await accounts.send('a', { ...credit, data });
+      const source = await copyAsTest();
+      await accounts.end('a'); // Stops the actor.
+      await accounts.end('a'); // Deletes it.
+      return source.match(/actors\.send\(.*/g);
+    };
+    const sends = await copySend(8);
+    expect(sends).toEqual([expect.stringContaining('data')]);
+    expect(await copySend(9)).toEqual(sends);
+  });
+  await fc.assert(property, { numRuns: runs(25, 200) }).finally(() => accounts.close());
 });
