@@ -91,6 +91,20 @@ test('the idempotency key of an unhandled event is stored, and is erased if no a
 const dataDir = mkdtempSync(join(tmpdir(), 'erase-'));
 afterAll(() => rmSync(dataDir, { recursive: true, force: true }));
 
+/** Starts over if a file disappears during the scan, because its data may now have another name. */
+function findFilesContaining(text: string, retriesLeft = 10): string[] {
+  try {
+    return readdirSync(dataDir, { recursive: true, withFileTypes: true })
+      .filter(
+        (file) => file.isFile() && readFileSync(join(file.parentPath, file.name)).includes(text),
+      )
+      .map(({ name }) => name);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || retriesLeft === 0) throw error;
+    return findFilesContaining(text, retriesLeft - 1);
+  }
+}
+
 test("an erase request removes a deleted actor's data from every file", async () => {
   const guest = setup({
     types: { context: {} as { mail: string }, input: {} as { mail: string } },
@@ -100,12 +114,6 @@ test("an erase request removes a deleted actor's data from every file", async ()
     on: { move: { actions: assign({ mail: ({ event }) => event['mail'] as string }) } },
   });
   const guests = await serve(guest, { dataDir, log: () => {} });
-  const findFilesContaining = (text: string) =>
-    readdirSync(dataDir, { recursive: true, withFileTypes: true })
-      .filter(
-        (file) => file.isFile() && readFileSync(join(file.parentPath, file.name)).includes(text),
-      )
-      .map(({ name }) => name);
   await guests.start('ann@example.org', { mail: 'ann@example.org' });
   await guests.start('bob@example.org', { mail: 'bob@example.org' });
   writeFileSync(join(dataDir, 'n0/log.damaged-at-9'), 'ann@example.org');
