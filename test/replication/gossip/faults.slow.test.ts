@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { NodeDefinition } from 'maelstate';
+import { defineReplicated, request, Type } from 'maelstate/gossip';
 import { type FaultKind, type SimulatedTest, simulate } from 'maelstate/testing';
 import broadcast from '../../../machines/broadcast/broadcast.ts';
 import gCounter from '../../../machines/g-counter/g-counter.ts';
@@ -8,6 +9,7 @@ import pnCounter from '../../../machines/pn-counter/pn-counter.ts';
 import registers from '../../../machines/txn-rw-register/txn-rw-register.ts';
 import { diskModes } from '../../../src/harness/cluster/disks/disk-mode.ts';
 import { countersWithBugs, broadcastsWithBugs } from '../../support/gossip/injected-bugs.ts';
+import { sum } from '../../support/gossip/sum.ts';
 import { runs } from '../../support/runs.ts';
 
 const nodes = {
@@ -18,6 +20,18 @@ const nodes = {
   'txn-rw-register': registers,
 };
 type Name = keyof typeof nodes;
+
+const customCounter = defineReplicated({
+  requests: {
+    add: request({ delta: Type.Integer() }),
+    read: request({}, { value: Type.Number() }),
+  },
+  value: sum,
+  answer: {
+    add: (_, { delta }) => ({ change: delta, reply: {} }),
+    read: (value) => ({ reply: { value } }),
+  },
+});
 
 const networkFaults: FaultKind[] = [
   'partition',
@@ -85,6 +99,12 @@ describe('gossip nodes under faults', () => {
   it.each(names)('%s loses no acknowledged updates under network faults', async (name) => {
     for (const seed of seeds(runs(2, 50)))
       expect([seed, await findViolation(name, seed)]).toEqual([seed, undefined]);
+  });
+
+  it('a custom value applies each update once under network faults', async () => {
+    const test = { node: customCounter, nemesisInterval: 1, timeLimit: 5 };
+    for (const seed of seeds(runs(2, 50)))
+      expect([seed, await findViolation('g-counter', seed, test)]).toEqual([seed, undefined]);
   });
 
   it('broadcast loses no replicated values when nodes without a disk are killed', async () => {

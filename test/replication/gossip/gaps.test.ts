@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import {
   defineReplicated,
-  EntryLog,
   growingSet,
   Json,
   lastWriterWins,
@@ -9,6 +8,7 @@ import {
   request,
 } from 'maelstate/gossip';
 import { startNode } from 'maelstate/testing';
+import { sum } from '../../support/gossip/sum.ts';
 
 /** Delivers ranges that each end with an origin's second entry, and returns the node's value. */
 async function receive(value: ReplicatedValue<any, any>, ...ranges: Json[][]) {
@@ -27,16 +27,6 @@ async function receive(value: ReplicatedValue<any, any>, ...ranges: Json[][]) {
 }
 
 test('a custom value applies an entry once if it first arrives after a gap', async () => {
-  const createSum = (total: number) => ({
-    total,
-    appendAll: (values: readonly Json[]) =>
-      createSum((values as number[]).reduce((a, b) => a + b, total)),
-  });
-  const sum: ReplicatedValue<number, number> = {
-    nothing: EntryLog.of(createSum(0)),
-    valueOf: ({ values }) => values.total,
-    entryOf: (_, amount) => amount,
-  };
   expect(await receive(sum, [10], [1, 10])).toBe(11);
 });
 
