@@ -76,7 +76,7 @@ const bugs: [bug: string, violation: string, seed: number, changes: Record<strin
   [
     'serves reads without confirming its leadership',
     'stale read',
-    2,
+    5,
     {
       handleClientRequest: (step, event) => {
         handleClientRequest(step, event);
@@ -99,7 +99,7 @@ const bugs: [bug: string, violation: string, seed: number, changes: Record<strin
   [
     'appends commands from before a migration',
     'divergent read',
-    3,
+    11,
     { handleForward: ignoreField(handleForward, 'version') },
   ],
   ['drops forwarded requests', 'no progress', 1, { handleForward: () => {} }],

@@ -1,5 +1,5 @@
 import { isOk } from './list-history.ts';
-import { canLoseMinority, findLeader, getMembers, isStable } from './members.ts';
+import { canLoseMinority, findLeader, getMembers, isStable, isVoter } from './members.ts';
 import { RECOVERY_MS, type WalkCluster } from './walk-cluster.ts';
 import type { WalkNode } from './walk-node.ts';
 
@@ -15,6 +15,15 @@ export function checkRecovery(cluster: WalkCluster): void {
     throw new Error(`no recovery: ${describeRoles(nodes)}`);
   const [violation] = history.checkMembers(getMembers(nodes).map(({ id }) => id));
   if (violation) throw new Error(violation);
+}
+
+/** Checks that each rejoin is a membership change. Clients rarely see the effect of one that isn't. */
+export function checkRejoins({ nodes }: WalkCluster): void {
+  for (const { id, state } of nodes) {
+    const { log } = state.persistent;
+    if (log.from(log.base + 1).some((entry) => 'rejoins' in entry && !entry.members))
+      throw new Error(`rejoin without members: in the log of ${id}`);
+  }
 }
 
 /** Checks that a client that retries on `nodes` can write and then read. */
@@ -45,5 +54,14 @@ export function checkBareMajority(cluster: WalkCluster): void {
     cluster.pause(node, Infinity);
   }
   checkProgress(cluster, [...running]);
+  // After a restart, the nodes must find each other's epochs in logs that they haven't replayed.
+  const canRestart = [...running].every((node) => node.disk && isVoter(nodes, node));
+  if (canRestart && faults.happens('power loss')) {
+    for (const node of running) {
+      node.sync();
+      cluster.restart(node);
+    }
+    checkProgress(cluster, [...running]);
+  }
   cluster.heal();
 }

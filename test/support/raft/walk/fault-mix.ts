@@ -19,6 +19,7 @@ const faultShares = {
   upgrade: 0.4,
   erasure: 0.4,
   'high index': 0.2,
+  growth: 0.12,
 };
 
 export type FaultName = keyof typeof faultShares;

@@ -1,13 +1,13 @@
 import type * as Raft from 'maelstate/raft';
 import { Random } from '../../../../src/harness/cluster/time/random.ts';
 import type { RaftTunables } from '../../../../src/replication/raft/tunables.ts';
-import { checkBareMajority, checkProgress, checkRecovery } from './checks.ts';
+import { checkBareMajority, checkProgress, checkRecovery, checkRejoins } from './checks.ts';
 import { FaultMix, type FaultName } from './fault-mix.ts';
 import { injectRandomFault } from './faults.ts';
 import { createListBackup, defineListReleases } from './list-service.ts';
-import { getMembers } from './members.ts';
+import { findLeader, getMembers } from './members.ts';
 import { WalkCluster } from './walk-cluster.ts';
-import { type Disk, emptyDisk, type Program } from './walk-node.ts';
+import { type Disk, emptyDisk, type Program, type WalkNode } from './walk-node.ts';
 
 const STEP_COUNT = 24;
 
@@ -30,8 +30,8 @@ export interface WalkResult {
  * Runs a cluster under a random mix of faults, heals it, and checks what its clients saw. Each
  * process runs a random one of `builds`.
  *
- * A walk has no faults during bootstrap, no simultaneous data loss, no old image of a leader's
- * disk, and no real file store.
+ * A walk has no faults during bootstrap, no node with two live processes, no old image of a
+ * leader's disk, and no real file store.
  */
 export function runFaultWalk(
   seed: number,
@@ -45,6 +45,7 @@ export function runFaultWalk(
   const { violations, history, trace } = cluster;
   try {
     walk(cluster);
+    if (builds.length === 1) checkRejoins(cluster); // Earlier releases fail this check.
   } catch (error) {
     violations.push((error as Error).message);
   }
@@ -55,7 +56,8 @@ function walk(cluster: WalkCluster): void {
   const { nodes, faults, random } = cluster;
   for (const node of nodes) cluster.restart(node);
   checkRecovery(cluster);
-  if (faults.allows('membership')) cluster.restart(cluster.addNode(nodes[0]!.disk && emptyDisk));
+  if (faults.happens('growth')) grow(cluster);
+  else if (faults.allows('membership')) startSpareNode(cluster);
 
   for (let step = 0; step < STEP_COUNT; step++) {
     injectRandomFault(cluster);
@@ -68,6 +70,27 @@ function walk(cluster: WalkCluster): void {
   checkBareMajority(cluster);
   checkRecovery(cluster);
   for (const node of getMembers(nodes)) checkProgress(cluster, [node]);
+}
+
+function startSpareNode(cluster: WalkCluster): WalkNode {
+  const node = cluster.addNode(cluster.nodes[0]!.disk && emptyDisk);
+  cluster.restart(node);
+  return node;
+}
+
+/** Adds three members and removes a founder, which leaves the founders in the minority. */
+function grow(cluster: WalkCluster): void {
+  const { nodes, random } = cluster;
+  const founders = nodes.map(({ id }) => id);
+  for (const node of nodes) node.outdatedNodeIds = founders;
+  const change = (verb: string, id: string) => {
+    cluster.note(`${verb} ${id}`);
+    cluster.ask(findLeader(nodes)!, { type: `members.${verb}`, node: id });
+    cluster.runIdle(20);
+    checkRecovery(cluster);
+  };
+  for (let count = 0; count < 3; count++) change('add', startSpareNode(cluster).id);
+  change('remove', random.pick(founders));
 }
 
 function createPrograms(random: Random, faults: FaultMix, builds: readonly Build[]): Program[][] {

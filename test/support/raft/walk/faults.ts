@@ -1,7 +1,14 @@
 import { checkBareMajority, checkRecovery } from './checks.ts';
 import type { FaultName } from './fault-mix.ts';
 import { Release } from './list-service.ts';
-import { canLoseData, findLeader, getMembers, isStable, isVoter } from './members.ts';
+import {
+  canLoseData,
+  canLoseTwoDisks,
+  findLeader,
+  getMembers,
+  isStable,
+  isVoter,
+} from './members.ts';
 import type { WalkCluster } from './walk-cluster.ts';
 import { COMPACTION_MS, emptyDisk, type WalkNode } from './walk-node.ts';
 
@@ -16,7 +23,7 @@ const steps: [FaultName, Injector][] = [
   ['crash', oftenOnLeader(crash)],
   ['power loss', crashAll],
   ['data loss', loseData],
-  ['data loss', loseData],
+  ['data loss', loseMinorityData],
   ['old image', restoreImage],
   ['clock jump', (cluster, node) => cluster.jumpClock(node)],
   ['partition', oftenOnLeader(partition)],
@@ -47,9 +54,11 @@ function crash(cluster: WalkCluster, node: WalkNode): void {
   if (cluster.faults.happens('crash')) cluster.restart(node);
 }
 
-function crashAll(cluster: WalkCluster, { disk }: WalkNode): void {
-  if (!disk || !cluster.faults.happens('power loss')) return;
-  for (const node of cluster.nodes) cluster.restart(node);
+/** Restarts every node. If one loses its data, it may meet a leader that hasn't replayed its log. */
+function crashAll(cluster: WalkCluster, node: WalkNode): void {
+  if (!node.disk || !cluster.faults.happens('power loss')) return;
+  if (cluster.chance(0.7)) loseData(cluster, node);
+  for (const other of cluster.nodes) cluster.restart(other);
 }
 
 /** Returns whether the node was restarted without its data. */
@@ -57,6 +66,17 @@ function loseData(cluster: WalkCluster, node: WalkNode): boolean {
   if (!canLoseData(cluster.nodes, node) || !cluster.faults.happens('data loss')) return false;
   restartEmpty(cluster, node);
   return true;
+}
+
+/** Erases the two oldest members, if possible, while they can reach only nonmembers. */
+function loseMinorityData(cluster: WalkCluster, node: WalkNode): void {
+  const { nodes, faults } = cluster;
+  if (!canLoseTwoDisks(nodes)) return void loseData(cluster, node);
+  if (!faults.happens('data loss')) return;
+  const members = getMembers(nodes);
+  for (const member of members.slice(2)) cluster.cut(member, MAX_OUTAGE_MS);
+  cluster.runIdle(40); // A message in flight would tell an empty node about the cluster.
+  for (const member of members.slice(0, 2)) restartEmpty(cluster, member);
 }
 
 function restartEmpty(cluster: WalkCluster, node: WalkNode): void {

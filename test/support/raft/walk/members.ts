@@ -1,3 +1,4 @@
+import { getCurrentMembers } from '../../../../src/replication/raft/state/members.ts';
 import type { WalkNode } from './walk-node.ts';
 
 /* These functions look inside the nodes to decide which faults the cluster must tolerate now. */
@@ -46,6 +47,19 @@ export function canLoseData(nodes: Nodes, node: WalkNode): boolean {
   return (
     others.length > 1 && others.every((other) => isVoter(nodes, other)) && hasFixedMembers(nodes)
   );
+}
+
+/**
+ * Two of five members can lose their data together, unless a removed node has forgotten its removal.
+ * Founders that all know only each other can't tell that the cluster exists.
+ */
+export function canLoseTwoDisks(nodes: Nodes): boolean {
+  const members = getMembers(nodes);
+  const hasForgotten = (node: WalkNode) =>
+    node.outdatedNodeIds &&
+    !members.includes(node) &&
+    getCurrentMembers(node.state).includes(node.id);
+  return members.length >= 5 && isStable(nodes) && !nodes.some(hasForgotten);
 }
 
 /** A minority can stop once every member votes, even if only its peers know of its promotion. */

@@ -36,7 +36,8 @@ export class WalkCluster {
     this.random = random;
     this.faults = faults;
     this.#programs = programs;
-    for (let count = random.pick([3, 3, 3, 5]); count > 0; count--) this.addNode(disk);
+    const size = !faults.allows('growth') && this.chance(0.12) ? 5 : 3;
+    while (this.nodes.length < size) this.addNode(disk);
     this.#victim = random.pick(this.nodes);
   }
 
@@ -75,7 +76,7 @@ export class WalkCluster {
       node.skewMs = random.pick(node.startTimes) - this.now;
     const build = Math.floor(random.below(this.#programs.length));
     this.note(`start ${node.id}: build ${build}, release ${node.release}, skew ${node.skewMs}`);
-    const ids = this.nodes.map(({ id }) => id);
+    const ids = node.outdatedNodeIds ?? this.nodes.map(({ id }) => id);
     node.start(this.#programs[build]![node.release]!, ids, seeded(random.index(2 ** 31)));
     this.#checkRunning(node);
   }

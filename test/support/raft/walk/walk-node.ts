@@ -38,6 +38,8 @@ export class WalkNode {
   disk: Disk | undefined;
   /** The release that the next process runs. */
   release = Release.original;
+  /** The node's `--nodes`, if it isn't updated when the cluster grows. */
+  outdatedNodeIds: string[] | undefined;
   skewMs = 0;
   pausedUntil = 0;
   /** Until this time, the node reaches only other nodes that are cut off. */
