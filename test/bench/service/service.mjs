@@ -83,7 +83,11 @@ async function compare(size, keys) {
     mkdirSync(folder);
     clusters[kind] = await start(folder, size);
     await clusters[kind]({ clients: FILL_CLIENTS, keys, writes: keys });
-    await clusters[kind]({ clients: Math.max(...CLIENTS), keys, seconds: WARM_SECONDS });
+  }
+  // Take turns, so that no cluster idles between its warm-up and its measurement.
+  for (let second = 0; second < WARM_SECONDS; second++) {
+    for (const load of Object.values(clusters))
+      await load({ clients: Math.max(...CLIENTS), keys, seconds: 1 });
   }
   for (const clients of CLIENTS) {
     const measurements = Object.entries(clusters).map(([kind, cluster]) => {
