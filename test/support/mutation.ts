@@ -32,7 +32,7 @@ const isNotTest = (file: string) => !file.endsWith('.test.ts');
  */
 export function copyNodesWithEngines(directory: string): void {
   const root = join(import.meta.dirname, '../..');
-  for (const path of ['machines', 'src/replication']) {
+  for (const path of ['machines', 'src/replication', 'src/node/wire']) {
     cpSync(join(root, path), join(directory, path), { recursive: true, filter: isNotTest });
     for (const file of readdirSync(join(root, path), { recursive: true, encoding: 'utf8' })) {
       if (!file.endsWith('.ts') || !isNotTest(file)) continue;
