@@ -45,7 +45,7 @@ export interface EndlessWait {
  *
  * @param choices The steps to replay.
  * @param prefixLength The number of leading steps to omit from the returned steps.
- * @param wait The wait that kept the cluster from becoming stable, if any.
+ * @param wait The wait that prevented the cluster from becoming stable, if any.
  */
 export function* runFinalOperations(
   subject: ScenarioTarget,

@@ -20,7 +20,7 @@ interface Totals {
 interface Baselines {
   /** The adds that any node acknowledged. A node that lags can miss some of them. */
   acknowledged: Totals;
-  /** These two come from the reader's `NodeSums`, so lag is no reason to miss them. */
+  /** These two come from the reader's `NodeSums`, so lag can't explain missing them. */
   own: Totals;
   sinceRead: Totals;
 }

@@ -208,7 +208,7 @@ function warnAboutClockGap(step: RaftStep, logTime: number): void {
  * Returns the bounds for a follower's clock offset after it responded to a round.
  *
  * The follower read its clock before the response arrived, which gives a lower bound. If the leader
- * timed the round, the follower also read it after the round began, which gives an upper bound.
+ * timed the round, the follower also read it after the round started, which gives an upper bound.
  */
 export function measureClock(
   { timedRound, maxClock }: FollowerState,

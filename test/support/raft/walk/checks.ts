@@ -17,7 +17,7 @@ export function checkRecovery(cluster: WalkCluster): void {
   if (violation) throw new Error(violation);
 }
 
-/** Checks that each rejoin is a membership change. Clients rarely see the effect of one that isn't. */
+/** Checks that each rejoin is a membership change. Clients rarely notice a violation. */
 export function checkRejoins({ nodes }: WalkCluster): void {
   for (const { id, state } of nodes) {
     const { log } = state.persistent;
