@@ -3,6 +3,7 @@ import { isRejection } from '../../node/api/protocol.ts';
 import { copyJson } from '../../node/wire/copy-json.ts';
 import type { Message } from '../../node/wire/message.ts';
 import { quote } from '../../node/wire/quote.ts';
+import { hasReplyField } from '../cluster/network/network.ts';
 import type { TransitionFunction } from './model/transition-function.ts';
 
 /** Maximum number of message types to report. */
@@ -22,7 +23,7 @@ export function findRejectedMessages(
     const message = transitions.events.getMessage(event);
     const { src, dest, body } = message;
     // A reply goes to the requester without being decoded.
-    if (body.in_reply_to !== undefined || byType.has(body.type)) continue;
+    if (hasReplyField(body) || byType.has(body.type)) continue;
     const reason = getRejection(protocol, message);
     if (reason === undefined) continue;
     byType.set(

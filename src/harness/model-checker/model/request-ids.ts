@@ -1,4 +1,5 @@
 import type { EndpointId, Message } from '../../../node/wire/message.ts';
+import { hasReplyField } from '../../cluster/network/network.ts';
 import { parseNodeIndex } from './ids.ts';
 
 /*
@@ -46,7 +47,7 @@ export const isStale = (id: number) => id % IDS_PER_PREFIX === 0;
 
 /** Returns the request that a message is or replies to, if it has an ID. */
 export function getRequest({ src, dest, body }: Message) {
-  const isReply = body.in_reply_to !== undefined;
+  const isReply = hasReplyField(body);
   const id = body.in_reply_to ?? body.msg_id;
   return id === undefined ? undefined : { requester: isReply ? dest : src, id, isReply };
 }

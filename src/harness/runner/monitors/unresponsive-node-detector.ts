@@ -5,7 +5,12 @@ import {
   NANOSECONDS_PER_MS,
   NANOSECONDS_PER_SECOND,
 } from '../../cluster/time/clock.ts';
-import { type Journal, type NetworkMessage, isReply } from '../../cluster/network/network.ts';
+import {
+  type Journal,
+  type NetworkMessage,
+  hasReplyField,
+  isReply,
+} from '../../cluster/network/network.ts';
 import { createHintFinding, type Suspicion, addExplanation } from '../../checkers/finding.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { RpcTimeoutDetector } from './rpc-timeout-detector.ts';
@@ -124,8 +129,7 @@ export class UnresponsiveNodeDetector implements Journal {
     } else if (rpc?.arrivedAt !== undefined) {
       this.#rpcTimeouts.recordReply(message.src, rpc.arrivedAt, time);
     }
-    // Unlike `isReply`, this accepts `in_reply_to: null`: such a message also ends a silence.
-    if (this.#silences.size === 0 || message.body.in_reply_to === undefined) return;
+    if (this.#silences.size === 0 || !hasReplyField(message.body)) return;
     const silence = this.#silences.get(message.src);
     if (silence) silence.until ??= time;
   }
