@@ -2,7 +2,10 @@ import { type AnyStateMachine, SimulatedClock } from 'xstate';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
 import { listVersionsToRegister } from '../../../src/service/actors/migration/versions/marker-version.ts';
-import { serializeMachineVersion } from '../../../src/service/actors/migration/versions/versions.ts';
+import {
+  isCurrentMachineVersion,
+  serializeMachineVersion,
+} from '../../../src/service/actors/migration/versions/versions.ts';
 import type {
   ActorSource,
   SharedLimits,
@@ -127,7 +130,10 @@ export class ActorHostFixture {
     this.#hasLostOwnership = false;
     this.isShuttingDown = false;
     const own = serializeMachineVersion(this.machine, this.module);
-    for (const version of listVersionsToRegister(this.#state.charts, own)) {
+    const { charts } = this.#state;
+    // Like the back ends, which don't discard unused versions when the same code restarts.
+    const isRegistered = charts && isCurrentMachineVersion(charts, own);
+    for (const version of isRegistered ? [] : listVersionsToRegister(charts, own)) {
       const command = { type: 'run', token: 0, ...version };
       this.#state = actorStore.service.apply(this.#state, command).state as ReplicatedActorsState;
     }

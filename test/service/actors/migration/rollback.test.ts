@@ -255,10 +255,13 @@ test('any sequence of rollbacks to a hook converts an actor at most once', async
     checksVersion: fc.boolean(),
     modifiesArgument: fc.boolean(),
     laterState: fc.constantFrom('open', 'active'),
-    deposits: fc.array(fc.option(fc.nat(9)), { minLength: 2, maxLength: 4 }),
+    steps: fc.array(fc.tuple(fc.constantFrom('2', '3'), fc.option(fc.nat(9))), {
+      minLength: 2,
+      maxLength: 6,
+    }),
   });
   const property = fc.asyncProperty(scenario, async (options) => {
-    const { isCreatedInCents, checksVersion, modifiesArgument, laterState, deposits } = options;
+    const { isCreatedInCents, checksVersion, modifiesArgument, laterState, steps } = options;
     const migrate: Migrate = ({ version, context }) => {
       if (checksVersion && version !== '1') return undefined;
       const converted = { balance: context.balance * 100 };
@@ -269,9 +272,9 @@ test('any sequence of rollbacks to a hook converts an actor at most once', async
       : openAccount('1'));
     await deploy(v2, { migrate });
     let total = 50;
-    // Alternates between version 3, which keeps the unit and has no hook, and version 2.
-    for (const [index, dollars] of deposits.entries()) {
-      const result = await (index % 2 === 1
+    // Version 3 keeps the unit and has no hook.
+    for (const [version, dollars] of steps) {
+      const result = await (version === '2'
         ? deploy(v2, { migrate })
         : deploy(createAccount('3', 100, laterState), { renamed: { open: laterState } }));
       expect(result).toEqual(['active', total * 100]);
