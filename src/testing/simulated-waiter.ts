@@ -17,9 +17,14 @@ const FAST_FORWARD_AFTER_MS = 60_000;
 
 /**
  * A wait blocks the event loop, so that real I/O can't affect its result. After this many polls,
- * it may be waiting for that I/O, and would never end or let the test time out.
+ * it unblocks the loop, because it may never end, and the test couldn't time out.
  */
-const MAX_BLOCKING_POLLS = 1000;
+const MAX_BLOCKING_POLLS = 10_000;
+/** A poll counts this many times once a machine has started real I/O, which it may be waiting for. */
+const REAL_IO_POLL_WEIGHT = 10;
+
+const describeLongWait = (id: string) =>
+  `Still waiting for actor "${id}" after ${MAX_BLOCKING_POLLS} polls. Check whether a recurring timer keeps it from reaching the awaited state.`;
 
 const describeRealIo = (kind: string) =>
   `A machine started ${kind}, but simulated time does not wait for it. Mock it with machine.provide(), or test with serve().`;
@@ -41,7 +46,7 @@ export interface WatchedService {
 
 /** The progress of the current wait for one actor. */
 interface Wait {
-  /** How often the client has polled since a machine started real I/O. */
+  /** How often the client has polled. See `REAL_IO_POLL_WEIGHT`. */
   polls: number;
   /** How long the client has waited without a change, excluding skips to the actor's timers. */
   idleMs: number;
@@ -69,11 +74,12 @@ export class SimulatedWaiter {
     const id = body['id'] as string;
     const wait = getOrAdd(this.#waits, id, () => ({ polls: 0, idleMs: 0 }));
     const { realIo } = service;
-    if (realIo) {
-      const isFirstPoll = body['since'] === undefined;
-      wait.polls = isFirstPoll ? 0 : wait.polls + 1;
-      if (wait.polls === MAX_BLOCKING_POLLS) process.emitWarning(describeRealIo(realIo));
-      if (wait.polls >= MAX_BLOCKING_POLLS) await yieldToEventLoop();
+    const wasBlocking = wait.polls < MAX_BLOCKING_POLLS;
+    const isFirstPoll = body['since'] === undefined;
+    wait.polls = isFirstPoll ? 0 : wait.polls + (realIo ? REAL_IO_POLL_WEIGHT : 1);
+    if (wait.polls >= MAX_BLOCKING_POLLS) {
+      if (wasBlocking) process.emitWarning(realIo ? describeRealIo(realIo) : describeLongWait(id));
+      await yieldToEventLoop();
     }
 
     const version = service.getActorVersion(id);

@@ -6,6 +6,8 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { startActors } from 'maelstate/testing';
 import { assign, createMachine, fromPromise, sendTo } from 'xstate';
+import { SimulatedClock } from '../../../src/harness/cluster/time/simulated-clock.ts';
+import { SimulatedWaiter } from '../../../src/testing/simulated-waiter.ts';
 
 afterEach(() => void jest.useRealTimers().restoreAllMocks());
 
@@ -64,6 +66,21 @@ test.each([
     expect(warn.mock.calls).toEqual([[expect.stringContaining('simulated time does not wait')]]);
   },
 );
+
+test('an endless wait warns and unblocks the event loop, so that the test can time out', async () => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const request = async () => ({ changes: [{}] });
+  const service = { now: 0, realIo: undefined, request, getActorVersion: () => 0 };
+  const waiter = new SimulatedWaiter(service, new SimulatedClock());
+  const onTurn = jest.fn();
+  setImmediate(onTurn);
+  for (let since = 1; since <= 10_005; since++) {
+    if (since === 10_000) expect(onTurn).not.toHaveBeenCalled();
+    await waiter.request({ type: 'watch', id: 'a', since });
+  }
+  expect(onTurn).toHaveBeenCalled();
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('Still waiting for actor "a"')]]);
+});
 
 test('the timeout of waitFor names the real I/O that an idle actor started', async () => {
   const actors = startReader(stat);
