@@ -1,5 +1,8 @@
 import type { ActorStorage } from '../../actors/actor-storage.ts';
-import { listVersionsToRegister } from '../../actors/migration/versions/marker-version.ts';
+import {
+  isMarker,
+  listVersionsToRegister,
+} from '../../actors/migration/versions/marker-version.ts';
 import { type Charts, registerChartVersion } from '../../actors/store/charts.ts';
 import { REQUIRE_FLUSH } from '../tables/lease.ts';
 import type { Header } from '../tables/header.ts';
@@ -11,7 +14,10 @@ import { checkShardCount, listShards } from './layout.ts';
  * shards, the numbered versions are in the machine's own row, which all shards share.
  */
 
-/** Makes this process's machine version current. It retains only the versions in `used`, or all if that is omitted. */
+/**
+ * Makes this process's machine version current. If `used` is given, it retains only those versions
+ * and the one that a rollback needs.
+ */
 export function registerMachineVersion(
   { machineVersion }: ActorStorage,
   charts: Charts | undefined,
@@ -20,10 +26,20 @@ export function registerMachineVersion(
   // `registerChartVersion` retains the versions of the actors that it gets, so each used version
   // needs a placeholder. 0 stands for an actor without a version number.
   const actors = used.map((chart) => (chart === 0 ? {} : { chart }));
+  const predecessor = charts && findVersionBeforeRenames(charts);
+  if (predecessor) actors.push({ chart: predecessor });
   let next = charts;
   for (const version of listVersionsToRegister(charts, machineVersion))
     next = registerChartVersion(next, version, actors);
   return next as Charts;
+}
+
+/** A rollback reverses the current version's renames only if it finds the version before them. */
+function findVersionBeforeRenames({ current, all }: Charts): number | undefined {
+  const version = all[current];
+  if (!version?.renamed) return undefined;
+  const previous = all[version.after];
+  return previous && isMarker(previous.renamed) ? previous.after : version.after;
 }
 
 /** Reads the machine's row and the header of each shard, in one snapshot. */
