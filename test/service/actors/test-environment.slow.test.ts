@@ -74,10 +74,10 @@ test('an endless wait warns and unblocks the event loop, so that the test can ti
   const waiter = new SimulatedWaiter(service, new SimulatedClock());
   const onTurn = jest.fn();
   setImmediate(onTurn);
-  for (let since = 1; since <= 10_005; since++) {
-    if (since === 10_000) expect(onTurn).not.toHaveBeenCalled();
-    await waiter.request({ type: 'watch', id: 'a', since });
-  }
+  const poll = () => waiter.request({ type: 'watch', id: 'a', since: 1 });
+  for (let count = 1; count < 10_000; count++) await poll();
+  expect(onTurn).not.toHaveBeenCalled();
+  for (let count = 0; count < 5; count++) await poll();
   expect(onTurn).toHaveBeenCalled();
   expect(warn.mock.calls).toEqual([[expect.stringContaining('Still waiting for actor "a"')]]);
 });
