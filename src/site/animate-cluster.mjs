@@ -20,10 +20,10 @@ for (let isLastStep = false; !isLastStep;) {
   const download = tab.waitForEvent('download');
   await tab.getByRole('button', { name: 'Save SVG' }).click();
   const drawing = readFileSync(await (await download).path(), 'utf8');
-  const sentence = await tab.locator('.sentence').textContent();
-  isLastStep = (await tab.locator('.sentence').getAttribute('data-scenario-end')) === 'true';
+  const step = await tab.locator('.sentence').evaluate(({ dataset }) => ({ ...dataset }));
+  isLastStep = step.scenarioEnd === 'true';
   // Default descriptions of message deliveries and elapsed time don't count as captions.
-  const hasCaption = !/^(\d+|An?) .*(pass|arrive|lost|never gets)/.test(sentence);
+  const hasCaption = step.hasCaption === 'true' || !['deliver', 'drop', 'pass'].includes(step.verb);
   steps.push({ drawing, hasCaption, seconds: hasCaption ? CAPTION_SECONDS : STEP_SECONDS });
   await tab.locator('.controls .main').click();
   await tab.waitForTimeout(200);

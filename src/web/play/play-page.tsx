@@ -12,6 +12,7 @@ import { type PlayerConfig, type Player, usePlayer } from './use-player.ts';
 import { InFlightList } from './panels/in-flight-list.tsx';
 import { encodeBranches } from '../../harness/player/branches.ts';
 import { generateScenarioTest } from '../../harness/player/generate-test.ts';
+import { parseStep } from '../../harness/stepper/step.ts';
 import { ClusterLegend } from '../shared/ring/cluster-legend.tsx';
 import { CopyButton } from '../shared/copy-button.tsx';
 
@@ -108,7 +109,13 @@ export function PlayPage({
           />
         )}
         {hasTimeline && <MessageTimeline player={player} />}
-        <p class="sentence" role="status" data-scenario-end={isEnd}>
+        <p
+          class="sentence"
+          role="status"
+          data-verb={parseStep(frame.choice).verb}
+          data-has-caption={player.caption !== undefined}
+          data-scenario-end={isEnd}
+        >
           {sentence}
           {at === 1 && !hasNext && ' Click a node to send it a request.'}
           {isEnd && ' End of the scenario. You can continue with your own steps.'}
