@@ -32,7 +32,7 @@ export class RpcError extends Error {
   }
 
   /**
-   * Whether the error guarantees that the request had no effect and never will. After an indefinite
+   * Whether the error guarantees that the request had no effect. After an indefinite
    * error, such as a timeout, the outcome is unknown.
    */
   get isDefinite(): boolean {
