@@ -31,12 +31,22 @@ export function checkRepeatedMigration(
   const kinds = hasCustomRestore ? undefined : collections;
   // `migrate` may mutate its argument.
   const load = () => restoreCollections(restore(structuredClone(json), shape), initial, kinds);
-  const migrated = migrateState(service, load(), version, service.version);
-  if (isPreserved(load(), migrated)) return;
+  if (onlyAddsDefaults((state) => migrateState(service, state, version, service.version), load))
+    return;
   throw createOperatorError(
     `The stored state has version ${version}, but \`previous\` skips that version, so \`migrate\` would convert the state from version ${definition.version} again. The stored data is unchanged. ` +
       `Set \`previous\` to the module of version ${version}, and keep the old \`migrate\` only in that module.`,
   );
+}
+
+function onlyAddsDefaults(migrate: (state: unknown) => unknown, load: () => unknown): boolean {
+  try {
+    const migrated = migrate(load());
+    // Wrapping an empty object also only adds properties, but it adds more each time.
+    return isPreserved(load(), migrated) && isPreserved(migrate(migrate(load())), migrated);
+  } catch {
+    return false; // The older definition can't read the migrated state.
+  }
 }
 
 /** Returns whether `migrated` equals `stored`, apart from new properties and keys at any depth. */
