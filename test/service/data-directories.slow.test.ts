@@ -52,7 +52,7 @@ test('serve rejects two keys that match the data of a standalone machine until i
   await alone.send('1', { type: 'add', item: 'tea' });
   await alone.close();
   const stored = join(options.dataDir, 'n0');
-  const serveBoth = () => serve({ wishlist: cart.provide({}), cart }, options);
+  const serveBoth = () => serve({ wishlist: createMachine({ id: cart.id }), cart }, options);
   await expect(serveBoth().then(({ close }) => close())).rejects.toThrow(stored);
   mkdirSync(join(options.dataDir, 'cart'));
   renameSync(stored, join(options.dataDir, 'cart', 'n0'));
@@ -66,7 +66,9 @@ test('serve warns that two keys for one machine share the data that it wrote alo
   const logs: string[] = [];
   const options = { ...createOptions(), log: (text: string) => logs.push(text) };
   await (await serve(cart, options)).close();
-  await (await serve({ basket: cart, cart }, options)).close();
+  await (
+    await serve({ basket: cart.provide({}), trolley: { default: cart }, cart }, options)
+  ).close();
   expect(logs).toContainEqual(expect.stringContaining('share all their data'));
 });
 

@@ -11,8 +11,8 @@ export interface StoredService {
   kind: string;
   /** Whether the service is a machine without an `id`, so that its `kind` depends on its key. */
   isAnonymous?: boolean;
-  /** The machine, module, or definition that the application passed. */
-  source?: object;
+  /** The machine's event types or the service's request types, sorted. */
+  inputTypes?: readonly string[];
 }
 
 const MAX_HEADER_BYTES = 4096;
@@ -23,7 +23,7 @@ const MAX_HEADER_BYTES = 4096;
  *
  * @returns the directories by key
  * @throws UsageError if a service would start empty although its data exists under another key,
- *   or if the data in `dataDir` itself matches services with different code
+ *   or if the data in `dataDir` itself matches services with different events or requests
  */
 export function assignDataDirectories(
   services: ReadonlyMap<string, StoredService>,
@@ -41,10 +41,13 @@ export function assignDataDirectories(
     const text =
       `The data in ${getNodeDirectory(dataDir, nodeId)} could belong to "${rootKeys.join('" or "')}". ` +
       `Move that directory to ${getNodeDirectory(join(dataDir, 'KEY'), nodeId)}, where KEY is the service that wrote it.`;
-    const sources = new Set(rootKeys.map((key) => services.get(key)?.source));
-    if (sources.size > 1) throw new UsageError(text);
-    // Keys with the same code work as one service, so all of them may have written to it.
-    log(`${text} Until then, these keys share all their data.`, 'warning');
+    const interfaces = new Set(rootKeys.map((key) => services.get(key)?.inputTypes?.join()));
+    if (interfaces.size > 1) throw new UsageError(text);
+    // Keys with the same interface work as one service, so all of them may have written to it.
+    log(
+      `${text} Until then, these keys share all their data and run the code of "${rootKeys[0]}".`,
+      'warning',
+    );
   }
   const inUse = new Set(directories.values());
   const unused = [dataDir, ...listEntries(dataDir)].filter((path) => !inUse.has(path));
