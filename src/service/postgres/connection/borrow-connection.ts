@@ -19,7 +19,8 @@ const ADVICE =
 /**
  * Returns a function that checks a connection out of an application's pool. The pool doesn't reset
  * its connections, and in a transaction that the application has left open, writes would succeed
- * without ever committing. The function rejects with a `TransientError` for such a connection.
+ * without ever committing. The function skips such a connection, and rejects with a
+ * `TransientError` if the pool has no other.
  *
  * Some applications, and especially their tests, run every query in a transaction on purpose. If
  * the pool has only one connection, or has never had one outside a transaction, it only warns.
@@ -30,11 +31,17 @@ export function createBorrower(
 ): () => Promise<PostgresConnection> {
   let hasSeenAutocommit = false;
   let hasWarned = false;
-  return async () => {
+  const hasAnother = () => !!pool.idleCount || pool.totalCount < (pool.options?.max ?? 0);
+  return async function borrow(): Promise<PostgresConnection> {
     const connection = await pool.connect();
     if (!(await isInTransaction(connection))) hasSeenAutocommit = true;
     else if (hasSeenAutocommit && pool.options?.max !== 1) {
-      connection.release(false); // Closing it would discard the application's own writes.
+      try {
+        // The pool hands out its most recently released connection, so hold this one meanwhile.
+        if (hasAnother()) return await borrow();
+      } finally {
+        connection.release(false); // Closing it would discard the application's own writes.
+      }
       throw new TransientError(`a connection in the pool has an open transaction. ${ADVICE}`);
     } else if (!hasWarned) {
       hasWarned = true;
