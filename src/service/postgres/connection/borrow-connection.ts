@@ -37,7 +37,7 @@ export function createBorrower(
     if (!(await isInTransaction(connection))) hasSeenAutocommit = true;
     else if (hasSeenAutocommit && pool.options?.max !== 1) {
       try {
-        // The pool hands out its most recently released connection, so hold this one meanwhile.
+        // Hold this connection, or the pool would return it again.
         if (hasAnother()) return await borrow();
       } finally {
         connection.release(false); // Closing it would discard the application's own writes.

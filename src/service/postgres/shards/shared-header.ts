@@ -16,7 +16,7 @@ import { checkShardCount, listShards } from './layout.ts';
 
 /**
  * Makes this process's machine version current. If `used` is given, it retains only those versions
- * and the one that a rollback needs.
+ * and the version that a rollback needs.
  */
 export function registerMachineVersion(
   { machineVersion }: ActorStorage,
