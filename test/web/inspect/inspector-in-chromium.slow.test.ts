@@ -5,6 +5,7 @@ import { WebSocket } from 'ws';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
 import { readInspectorUrl } from '../../support/processes/inspector-url.ts';
 import { createCliRunner, type StartedCli } from '../../support/processes/cli-runner.ts';
+import { eventually, waitUntil } from '../../support/wait-until.ts';
 
 const cli = createCliRunner();
 const bin = join(import.meta.dirname, '../../../bin/simple-gossip');
@@ -117,8 +118,7 @@ describeInChromium('the inspector in Chromium', () => {
     await press('ArrowRight');
     expect(await position()).toBe(steps.at(-2));
     await page.getByRole('slider', { name: 'Playback position' }).fill('3');
-    await page.waitForTimeout(100);
-    expect(await nodes('not started').count()).toBeGreaterThan(0);
+    await nodes('not started').first().waitFor();
   });
 
   it('shows the effects of a message when it is clicked', async () => {
@@ -147,22 +147,19 @@ describeInChromium('the inspector in Chromium', () => {
   it('filters events by node and by search text', async () => {
     await page.getByRole('button', { name: 'n2', exact: true }).click();
     await page.getByRole('searchbox').fill('"type":"broadcast"');
-    await page.waitForTimeout(100);
-    const getMatchingRows = async () => {
-      const rows = await page.locator('.row').allTextContents();
-      return rows.filter((row) => !row.includes('5 nodes'));
-    };
-    const listed = await getMatchingRows();
-    expect(listed.length).toBeGreaterThan(0);
-    for (const row of listed)
-      expect(row).toMatch(
-        /n2 receives “broadcast \d+” from c\d+: n2 learns \d+; n2 replies “broadcast_ok”/,
-      );
+    const expectRows = (pattern: RegExp) =>
+      eventually(async () => {
+        const rows = await page.locator('.row').allTextContents();
+        const events = rows.filter((row) => !row.includes('5 nodes'));
+        expect(events.length).toBeGreaterThan(0);
+        for (const event of events) expect(event).toMatch(pattern);
+      });
+    await expectRows(
+      /n2 receives “broadcast \d+” from c\d+: n2 learns \d+; n2 replies “broadcast_ok”/,
+    );
     await page.getByRole('searchbox').fill('N2 learns');
-    await page.waitForTimeout(100);
-    const learning = await getMatchingRows();
-    expect(learning.length).toBeGreaterThan(0);
-    for (const row of learning) expect(row).toContain('n2 learns');
+    await page.locator('.row', { hasText: '“gossip”' }).first().waitFor();
+    await expectRows(/n2 learns/);
     await page.getByRole('button', { name: 'n2', exact: true }).click();
     await page.getByRole('searchbox').fill('');
   });
@@ -342,8 +339,10 @@ describeInChromium('the inspector in Chromium', () => {
         .first()
         .evaluate((element) => (element as HTMLCanvasElement).toDataURL());
     const before = await captureDiagram();
-    await page.waitForTimeout(500);
-    expect(await captureDiagram()).not.toBe(before); // Messages move during playback.
+    await waitUntil(
+      async () => (await captureDiagram()) !== before,
+      'messages move during playback',
+    );
     await page.getByRole('button', { name: 'Pause' }).click();
     const paused = await getPlaybackSeconds();
     await press('ArrowLeft');
