@@ -178,6 +178,100 @@ test.each([
   expect(await deploy(v2, toCents)).toEqual(['active', 5000]);
 });
 
+const FORMAT_WARNING = /runs a context from the later version "\d+" without converting it/;
+
+describe.each([
+  ['created', () => openAccount('2', 0, toCents.migrate, 100)],
+  ['migrated while it was empty', () => openAccount('1', 0)],
+])('a rollback of an account that the later version %s', (_, open) => {
+  async function openInCents() {
+    const account = await open();
+    await account.deploy(v2, toCents);
+    await account.deposit(50);
+    return account;
+  }
+
+  // A known issue. See `getFormatWarning` for why the account isn't blocked.
+  test.failing('conserves money without a hook', async () => {
+    const { deposit, deploy } = await openInCents();
+    await deploy(v1);
+    const isAccepted = await deposit(1).then(Boolean, () => false);
+    expect(await deploy(v2, toCents)).toEqual(['active', isAccepted ? 5100 : 5000]);
+  });
+
+  test.each<[string, MachineModule, number]>([
+    ['warns without a hook', {}, 1],
+    ['warns if the hook skips it', { migrate: scale({}) }, 1],
+    ['does not warn if the hook converts it', { migrate: scale({ 2: 0.01 }) }, 0],
+    ['does not warn if the hook accepts it', { migrate: scale({ 2: 1 }) }, 0],
+  ])('%s, in plan and in the log', async (__, module, count) => {
+    const { fixture, deposit, deploy } = await openInCents();
+    const expected = Array(count).fill(expect.stringMatching(FORMAT_WARNING));
+    const state = { actors: VersionedMap.of([...fixture.disk]), sent: VersionedMap.of() };
+    const plan = planMigration({ name: 'account', machine: v1, module }, state as never);
+    expect(plan.warnings ?? []).toEqual(expected);
+    await deploy(v1, module);
+    await deposit(1);
+    await deploy(v1, module);
+    await deposit(1);
+    expect(fixture.logs).toEqual(expected);
+  });
+});
+
+describe('an account that any version creates, empties, and refills', () => {
+  /** What a hook does with the actors of later versions. */
+  type Policy = 'convert' | 'throw' | 'skip';
+  type Deployment = [version: number, policy: Policy, newTotal: number | null];
+
+  /** Version `own` stores a dollar as `2 ** own`. */
+  const createHook =
+    (own: number, policy: Policy): Migrate =>
+    ({ version, context }) => {
+      const steps = own - Number(version);
+      if (steps < 0 && policy === 'throw') throw new Error('Unknown version');
+      if (steps < 0 && policy === 'skip') return undefined;
+      return { context: { balance: context.balance * 2 ** steps } };
+    };
+
+  async function expectBalances(first: number, dollars: number, deployments: Deployment[]) {
+    const hook = createHook(first, 'throw');
+    const { fixture, deposit, deploy } = await openAccount(`${first}`, dollars, hook, 2 ** first);
+    let [total, latest] = [dollars, first];
+    for (const [version, policy, newTotal] of deployments) {
+      const module = { migrate: createHook(version, policy) };
+      const [status, balance] = await deploy(createAccount(`${version}`, 2 ** version), module);
+      latest = Math.max(latest, version);
+      if (status === 'waiting' && version < latest && policy !== 'convert') continue;
+      expect([status, balance]).toEqual(['active', total * 2 ** version]);
+      if (newTotal === null) continue;
+      await deposit(newTotal - total);
+      total = newTotal;
+    }
+    expect(fixture.logs.join()).not.toMatch(FORMAT_WARNING);
+  }
+
+  test('conserves money if each hook converts it back or throws', async () => {
+    const version = fc.integer({ min: 1, max: 4 });
+    const policy = fc.constantFrom<Policy>('convert', 'throw');
+    const deployment = fc.tuple(version, policy, fc.constantFrom(null, 0, 1, 50));
+    const deployments = fc.array(deployment, { maxLength: 8 });
+    const property = fc.asyncProperty(version, fc.nat(1), deployments, expectBalances);
+    await fc.assert(property, { numRuns: runs(50, 200) });
+  });
+
+  // The same known issue, but without a warning, because version 2 left no mark in the lineage.
+  test.failing.each<[number, Policy]>([
+    [3, 'convert'],
+    [1, 'skip'],
+  ])('conserves money through two rollbacks (created by %i, %s)', (first, policy) =>
+    expectBalances(first, 0, [
+      [3, 'convert', null],
+      [2, policy, 50],
+      [1, 'skip', null],
+    ]),
+  );
+});
+
 test('an unnumbered version that never ran the actor cannot cause a second migration', async () => {
   const module = { migrate: scale({ red: 100, green: 100 }) };
   const { deposit, deploy } = await openAccount('red');
