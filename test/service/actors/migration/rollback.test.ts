@@ -219,7 +219,7 @@ describe.each([
 });
 
 describe('an account that any version creates, empties, and refills', () => {
-  /** What a hook does with the actors of later versions. */
+  /** A hook's response to an actor from a later version. */
   type Policy = 'convert' | 'throw' | 'skip';
   type Deployment = [version: number, policy: Policy, newTotal: number | null];
 

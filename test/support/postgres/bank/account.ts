@@ -14,9 +14,7 @@ const UNITS_PER_DOLLAR = 2 ** (VERSION - 1);
 export const migrate: Migrate = ({ version, context }) => {
   const steps = VERSION - Number(version);
   if (steps < 0 && !process.env['CONVERTS_BACK']) return undefined;
-  // `unit` makes the hook change an empty account too. Otherwise, an earlier version would run it, which
-  // is a known issue with a failing test in `actors/migration/rollback.test.ts`.
-  return { context: { ...context, balance: context.balance * 2 ** steps, unit: UNITS_PER_DOLLAR } };
+  return { context: { ...context, balance: context.balance * 2 ** steps } };
 };
 
 /** With shards, the versions send each other events that differ in type and payload. */
