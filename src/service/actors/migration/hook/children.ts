@@ -12,6 +12,9 @@ type Replacements = NonNullable<HookResult['children']>;
 export const getLogicName = (src: unknown): string | undefined =>
   typeof src === 'string' && !src.startsWith('xstate.') ? src : undefined;
 
+export const isPromiseLike = (value: unknown): value is PromiseLike<unknown> =>
+  typeof Object(value).then === 'function';
+
 /** Returns the running descendants of an actor, parents first. */
 export function listRunningChildren(
   { children = {} }: PersistedActorSnapshot,
@@ -57,6 +60,14 @@ export function callHook(
     ...returned,
     children: children ? findChanges(machine, readChildren(), children) : undefined,
   };
+}
+
+/** @throws Error if a result both enters and renames a state */
+export function assertSingleMove(hookName: string, { value, renamed }: HookResult): void {
+  if (value === undefined || renamed === undefined) return;
+  throw new Error(
+    `${hookName} returned both "value" and "renamed". Return "value" to enter a state, or "renamed" to rename the current state.`,
+  );
 }
 
 function findChanges(

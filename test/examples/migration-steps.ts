@@ -1,0 +1,6 @@
+import type { MigrationSteps } from 'maelstate/client';
+
+export const migrate: MigrationSteps = {
+  2: ({ context }) => ({ context: { notes: [], ...context } }),
+  3: ({ context }) => ({ context: { ...context, total: context.total * 100 } }),
+};
