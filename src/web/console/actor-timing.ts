@@ -36,7 +36,7 @@ export function describeActorTiming(
       const elapsedMs = startedAt === undefined ? 0 : now - Date.parse(startedAt);
       const elapsedText = elapsedMs > 0 ? ` for ${formatTimeSpan(elapsedMs)}` : '';
       const attempt = times === 1 ? 'first attempt' : `attempt ${times}`;
-      const note = `${elapsedText.trim()}${times === 1 ? '' : `, ${attempt}`}`;
+      const note = [elapsedText.trim(), times !== 1 && attempt].filter(Boolean).join(', ');
       return { ...getInvocationLabel(chart, id), when: `running${elapsedText}, ${attempt}`, note };
     }),
   ];
