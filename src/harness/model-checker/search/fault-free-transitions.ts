@@ -12,17 +12,22 @@ const NO_EDGE = -1;
  * ID order.
  */
 export class FaultFreeTransitions {
+  /** The edges of state `s` extend from `#offsets[s]` to just before `#offsets[s + 1]`. */
   readonly #offsets = new GrowableInt32Array();
   readonly #targets = new GrowableInt32Array();
   #count = 0;
+  #source: ClusterStateId = 0;
 
   /** Starts the adjacency list of the next source state. */
   startState(state: ClusterStateId): void {
+    this.#source = state;
     this.#offsets.set(state, this.#count);
+    this.#offsets.set(state + 1, this.#count);
   }
 
   add(target: ClusterStateId): void {
     this.#targets.set(this.#count++, target);
+    this.#offsets.set(this.#source + 1, this.#count);
   }
 
   /**
@@ -41,7 +46,6 @@ export class FaultFreeTransitions {
     const last = new Int32Array(count).fill(NO_EDGE);
     const previous = new Int32Array(this.#count);
     const sources = new Int32Array(this.#count);
-    this.#offsets.set(count, this.#count);
     for (let state = 0; state < count; state++) {
       for (let edge = this.#offsets.get(state); edge < this.#offsets.get(state + 1); edge++) {
         const target = this.#targets.get(edge);
