@@ -90,27 +90,32 @@ async function divide(
     migratedTo: undefined,
   });
   const machineHeader: Header = { version: SHARDED_VERSION, shards: count, charts: state.charts };
-  // Moves the entries and the wakeups to their shards. Each shard's lease continues the machine's
-  // sequence number, token, and clock, so none goes back. The last statement fences the owner.
+  const prefix = getShardPrefix(machine);
+
   await query(
     `INSERT INTO ${schema}.entries (machine, key, data) SELECT $2 || index, key, data
      FROM ${schema}.entries JOIN unnest($3::text[], $4::text[]) AS target (key, index) USING (key)
-     WHERE machine = $1;
-     DELETE FROM ${schema}.entries WHERE machine = $1;
-     UPDATE ${schema}.wakeups SET machine = $2 || ${toShardIndexSql(count)} WHERE machine = $1;
-     INSERT INTO ${schema}.machines (machine, seq, token, clock, header)
-     SELECT $2 || index, seq, token, clock, $5 FROM ${schema}.machines, generate_series(0, ${count - 1}) AS index
-     WHERE machine = $1;
-     UPDATE ${schema}.machines SET owner = '', lease_until = '-infinity', seq = seq + 2, header = $6
+     WHERE machine = $1`,
+    [machine, prefix, targets.map(({ key }) => key), targets.map(({ index }) => String(index))],
+  );
+  await query(`DELETE FROM ${schema}.entries WHERE machine = $1`, [machine]);
+  await query(
+    `UPDATE ${schema}.wakeups SET machine = $2 || ${toShardIndexSql(count)} WHERE machine = $1`,
+    [machine, prefix],
+  );
+  // Each shard's lease continues the machine's sequence number, token, and clock, so none goes back.
+  await query(
+    `INSERT INTO ${schema}.machines (machine, seq, token, clock, header)
+     SELECT $2 || index, seq, token, clock, $3 FROM ${schema}.machines, generate_series(0, ${count - 1}) AS index
+     WHERE machine = $1`,
+    [machine, prefix, shardHeader],
+  );
+  // Fences the owner, as `Lease.acquire` does. A write adds 1 to `seq`, so a fence adds 2 and can't
+  // be mistaken for a committed write.
+  await query(
+    `UPDATE ${schema}.machines SET owner = '', lease_until = '-infinity', seq = seq + 2, header = $2
      WHERE machine = $1 RETURNING ${REQUIRE_FLUSH}`,
-    [
-      machine, // $1
-      getShardPrefix(machine), // $2
-      targets.map(({ key }) => key), // $3
-      targets.map(({ index }) => String(index)), // $4
-      shardHeader, // $5
-      JSON.stringify(machineHeader), // $6
-    ],
+    [machine, JSON.stringify(machineHeader)],
   );
 }
 
