@@ -153,7 +153,9 @@ function collectVisibleSegments({ table, projection, isVisible }: SpaceTimeScene
   for (const message of table.getInFlight(projection.xToTime(-12), projection.range.to)) {
     if (!isVisible(message)) continue;
     for (const line of projection.getSegments(message)) {
-      if (checkAndAddSegment(line, seen)) continue;
+      const key = getSegmentKey(line);
+      if (seen.has(key)) continue;
+      seen.add(key);
       if (message.arrivedAt.length === 0) missing.push({ ...line, reason: message.lostTo });
       else arrived[table.getTypeIndex(message.type)]?.push(line);
     }
@@ -162,15 +164,14 @@ function collectVisibleSegments({ table, projection, isVisible }: SpaceTimeScene
 }
 
 /**
- * Returns whether `seen` has a segment with the same rounded coordinates. If not, adds the segment.
+ * Packs a segment's rounded coordinates into one integer, which avoids building a string for each
+ * message in every frame. From the highest bits down, it holds the start, the width (12 bits), and
+ * both y coordinates (11 bits each). It multiplies because shifts are limited to 32 bits.
  */
-function checkAndAddSegment({ x1, y1, x2, y2 }: Segment, seen: Set<number>): boolean {
-  const horizontalKey =
-    (Math.round(x1) + 2 ** 14) * 2 ** 12 + Math.min(2 ** 12 - 1, Math.round(x2 - x1));
-  const key = (horizontalKey * 2 ** 11 + Math.round(y1)) * 2 ** 11 + Math.round(y2);
-  if (seen.has(key)) return true;
-  seen.add(key);
-  return false;
+function getSegmentKey({ x1, y1, x2, y2 }: Segment): number {
+  const start = Math.round(x1) + 2 ** 14; // A segment can start to the left of the canvas.
+  const width = Math.min(2 ** 12 - 1, Math.round(x2 - x1));
+  return ((start * 2 ** 12 + width) * 2 ** 11 + Math.round(y1)) * 2 ** 11 + Math.round(y2);
 }
 
 function strokeLines(
