@@ -53,29 +53,41 @@ export class SimulatedDisk implements NodeDisk {
   /** The number of active full-disk faults. */
   #fullDiskFaultCount = 0;
   #spaceCallbacks: (() => void)[] = [];
-  #delayMs = 0;
+  #slowdownMs = 0;
   /**
    * Incremented on every start and kill, so that writes from an earlier run of the node are
    * ignored.
    */
   #generation = 0;
-  /** Whether a write failed because the disk was full since the node last started. */
-  hasFailedWrite = false;
-  /** The number of syncs that a slow-disk fault delayed. */
-  slowedSyncCount = 0;
-  /** The number of times the node hit a full disk, counted at most once per start. */
-  refused = 0;
+  #hasFailedWrite = false;
+  #slowedSyncCount = 0;
+  #outOfSpaceCount = 0;
 
   constructor(node: EndpointId, options: SimulatedDiskOptions) {
     this.#node = node;
     this.#options = options;
   }
 
+  /** Whether a write failed because the disk was full since the node last started. */
+  get hasFailedWrite(): boolean {
+    return this.#hasFailedWrite;
+  }
+
+  /** The number of syncs that a slow-disk fault delayed. */
+  get slowedSyncCount(): number {
+    return this.#slowedSyncCount;
+  }
+
+  /** The number of times the node hit a full disk, counted at most once per start. */
+  get outOfSpaceCount(): number {
+    return this.#outOfSpaceCount;
+  }
+
   /**
    * Adds `delayMs` to the duration of subsequent syncs. Pass a negative value to undo the change.
    */
   slowDown(delayMs: number): void {
-    this.#delayMs += delayMs;
+    this.#slowdownMs += delayMs;
   }
 
   /** Makes writes fail as if the disk were full. Each call needs a matching call to `freeSpace`. */
@@ -99,7 +111,7 @@ export class SimulatedDisk implements NodeDisk {
   /** Returns a store for the node's next start. Stores from earlier starts can no longer write. */
   storeOfStart(): Store {
     const generation = ++this.#generation;
-    this.hasFailedWrite = false;
+    this.#hasFailedWrite = false;
     return {
       open: () => this.#open(),
       write: (batch, done) => this.#write(batch, generation, done),
@@ -117,9 +129,9 @@ export class SimulatedDisk implements NodeDisk {
     this.#unsynced = undefined;
     if (!unsynced || mode === 'lose-unsynced') return;
     const { bytes, isNewLog } = unsynced;
-    if (mode === 'keep') this.#commit(unsynced);
+    if (mode === 'keep') this.#markSynced(unsynced);
     else if (!isNewLog) this.#synced.push(bytes.subarray(0, random.index(bytes.length + 1)));
-    else if (random.index(2) === 0) this.#commit(unsynced); // Replacing the log is atomic.
+    else if (random.index(2) === 0) this.#markSynced(unsynced); // Replacing the log is atomic.
   }
 
   erase(): void {
@@ -149,13 +161,13 @@ export class SimulatedDisk implements NodeDisk {
     const isNewLog = batch.snapshot !== undefined;
     const frame = encodeBatch(batch);
     const bytes = isNewLog ? Buffer.concat([header, frame]) : frame;
-    const syncMs = MIN_SYNC_MS + random.exponential(MEAN_EXTRA_SYNC_MS) + this.#delayMs;
+    const syncMs = MIN_SYNC_MS + random.exponential(MEAN_EXTRA_SYNC_MS) + this.#slowdownMs;
     if (this.#fullDiskFaultCount > 0) return this.#failWrite({ bytes, isNewLog }, generation, done);
-    if (this.#delayMs > 0) this.slowedSyncCount++;
+    if (this.#slowdownMs > 0) this.#slowedSyncCount++;
     this.#unsynced = { bytes, isNewLog };
     clock.setTimeout(() => {
       if (generation !== this.#generation) return; // The node was killed during the sync.
-      this.#commit({ bytes, isNewLog });
+      this.#markSynced({ bytes, isNewLog });
       this.#unsynced = undefined;
       done();
     }, syncMs);
@@ -170,8 +182,8 @@ export class SimulatedDisk implements NodeDisk {
     done: (problem: string) => void,
   ): void {
     const { clock, random } = this.#options;
-    if (!this.hasFailedWrite) this.refused++;
-    this.hasFailedWrite = true;
+    if (!this.#hasFailedWrite) this.#outOfSpaceCount++;
+    this.#hasFailedWrite = true;
     if (!isNewLog) this.#synced.push(bytes.subarray(0, random.index(bytes.length + 1)));
     clock.setTimeout(
       () => generation === this.#generation && done('the simulated disk is full'),
@@ -179,7 +191,7 @@ export class SimulatedDisk implements NodeDisk {
     );
   }
 
-  #commit({ bytes, isNewLog }: UnsyncedWrite): void {
+  #markSynced({ bytes, isNewLog }: UnsyncedWrite): void {
     if (isNewLog) this.#synced = [bytes];
     else this.#synced.push(bytes);
   }

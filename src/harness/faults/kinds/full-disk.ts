@@ -21,10 +21,10 @@ export const fullDiskFault = defineFault({
   inject: injectPerNode((node, { disks, countEffect }) => {
     const disk = disks?.getDisk(node);
     if (!disk) return () => {};
-    const countBefore = disk.refused;
+    const countBefore = disk.outOfSpaceCount;
     disk.fill();
     return () => {
-      countEffect(disk.refused - countBefore);
+      countEffect(disk.outOfSpaceCount - countBefore);
       disk.freeSpace();
     };
   }),
