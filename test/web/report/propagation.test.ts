@@ -20,13 +20,16 @@ test('the propagation range extends to the end of the run if the value was never
 
 test('the propagation range is narrow if the value spread quickly', () => {
   const { from, to } = getPropagationRange(0, run([0, 400]), span);
-  expect([from < 1, to > 1.0004, to - from < 0.002]).toEqual([true, true, true]);
+  expect(from).toBeLessThan(1);
+  expect(to).toBeGreaterThan(1.0004);
+  expect(to - from).toBeLessThan(0.002);
 });
 
 test('the propagation range ends after the last lost message that carried the value', () => {
   const lost = { src: 'n0', sentAt: 3e6, arrivedAt: [], newValues: [0] };
   const { to } = getPropagationRange(0, run([0, null], [lost]), span);
-  expect([to > 3, to < 4]).toEqual([true, true]);
+  expect(to).toBeGreaterThan(3);
+  expect(to).toBeLessThan(4);
 });
 
 test('the propagation range ends after the kill of the only node that had the value', () => {
@@ -34,5 +37,6 @@ test('the propagation range ends after the kill of the only node that had the va
   const killed = { ...run([0, null], [lost]) };
   killed.faults = [{ kind: 'kill', nodes: ['n0'], from: 3e6, to: 5e6, text: 'nodes n0' }];
   const { to } = getPropagationRange(0, killed, span);
-  expect([to > 3, to < 4]).toEqual([true, true]);
+  expect(to).toBeGreaterThan(3);
+  expect(to).toBeLessThan(4);
 });
