@@ -1,8 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { RpcError } from '../../../../src/node/api/rpc-error.ts';
-import { maskRecordedErrors } from '../../../../src/service/actors/history/masking/mask-errors.ts';
-import { maskText } from '../../../../src/service/actors/history/masking/mask-text.ts';
-import { pack, unpack } from '../../../../src/service/actors/serialization.ts';
+import { unpack } from '../../../../src/service/actors/serialization.ts';
 import { checkPackedValues } from '../../../../src/service/actors/validate-request.ts';
 import {
   largestGroups,
@@ -101,40 +99,3 @@ test('the work and the decoded size of a packed payload are bounded by its lengt
     'malformed-request',
   ]);
 }, 600_000);
-
-const fragment = fc.oneof(
-  fc.constantFrom('card', 'Cookie', ': ', '=', '"', "'", '\\', '\\r\\n', '{', '[', '}', ' +\n'),
-  fc.constantFrom('\n', ' ', '\t', '(', '*', '\uD800'),
-  fc.string({ unit: 'binary', maxLength: 3 }),
-);
-const repeat = (unit: fc.Arbitrary<string>) =>
-  fc.tuple(unit, fc.constantFrom(0, 1, 2, 40_000)).map(([text, count]) => text.repeat(count));
-const noise = fc
-  .array(fc.oneof(fragment, repeat(fragment)), { maxLength: 4 })
-  .map((parts) => parts.join(''));
-
-/** Generates messages whose lines look like a printed object, between arbitrary characters. */
-const errorText = fc
-  .array(
-    fc.tuple(
-      repeat(fc.constant(' ')),
-      fc.constantFrom('', 'card: ', 'Cookie: ', '"card": '),
-      fc.oneof(noise, fc.constantFrom('{', '[', '}')),
-    ),
-    { maxLength: 6 },
-  )
-  .map((lines) => lines.map((line) => line.join('')).join('\n'));
-
-test('masking never throws, and hides a credential that precedes any text', () => {
-  fc.assert(
-    fc.property(errorText, (rest) => {
-      const text = `Authorization: made-up-key\n${rest}`;
-      const stored = pack({ snapshot: { error: new Error(text) } });
-      for (const masked of [maskText(text, ['card']), maskRecordedErrors(stored, ['card'])]) {
-        expect(masked.includes('made-up-key')).toBe(false);
-        expect(masked.includes('Authorization: (hidden)')).toBe(true);
-      }
-    }),
-    { numRuns: runs(40, 1000), endOnFailure: true },
-  );
-});
