@@ -42,8 +42,10 @@ export interface InProcessNode {
   receive(message: unknown): void;
   /** Registers a callback for the reply to a request. Call it before `receive`. */
   expectReply: NodeHost['expectReply'];
-  handOver: NodeHost['handOver'];
-  release: NodeHost['release'];
+  /** Moves the sidecar's work to another node by transferring leadership. This node keeps serving. */
+  handOver(): Promise<void>;
+  /** Rejects further requests, and ends the sidecar's work. */
+  release(): Promise<void>;
   /** Stops the node after it responds to the requests that are waiting for a disk write. */
   stop(): Promise<void>;
   /** Returns the machine's snapshot, or `undefined` if the node has not started. */
@@ -114,19 +116,31 @@ export function createInProcessNode(
 
   const receiveFromSelf = (line: string) => receive(parseJson(line));
 
+  async function handOver(): Promise<void> {
+    if (!host.sidecar?.prepareHandover) return;
+    await host.sidecar.prepareHandover();
+    host.announceLeaving();
+  }
+
+  async function release(): Promise<void> {
+    if (host.startLeaving()) await host.sidecar?.leave();
+  }
+
+  async function stop(): Promise<void> {
+    await release();
+    host.finishLeaving();
+    return ended;
+  }
+
   const body = { type: 'init', msg_id: 1, node_id: nodeId, node_ids: nodeIds };
   host.receive({ src: INIT_SENDER, dest: nodeId, body });
-  const stop = async () => {
-    await host.leave();
-    return ended;
-  };
   const expectReply: NodeHost['expectReply'] = (request, onReply) =>
     host.expectReply(request, onReply);
   return {
     receive,
     expectReply,
-    handOver: () => host.handOver(),
-    release: () => host.release(),
+    handOver,
+    release,
     stop,
     snapshot: () => host.actor?.getSnapshot(),
   };
