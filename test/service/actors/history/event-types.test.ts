@@ -61,3 +61,17 @@ test('a request whose event is such an error is accepted, shown, and replayed wi
     await accounts.close();
   }
 });
+
+test.each(['constructor', 'toString', '__proto__'])(
+  'the history shows an event named %s that a callback sends to a child',
+  async (type) => {
+    const src = fromCallback(({ system }) => system.get('ledger').send({ type }));
+    const ledger = {
+      id: 'ledger',
+      systemId: 'ledger',
+      src: createMachine({ on: { '*': on.pay } }),
+    };
+    const entries = await getEntries({ invoke: [ledger, { src }] });
+    expect(entries.at(-1)?.events).toEqual([{ type, to: 'ledger' }]);
+  },
+);
