@@ -18,7 +18,9 @@ function getInitialContext({ config: { context } }: AnyStateMachine): unknown {
   const input = { nodeId: 'n0', nodeIds: ['n0'], incarnation: 1, random: seeded(1), now: () => 0 };
   try {
     const initialContext = context({ input } as never);
-    const ownEntries = Object.entries(initialContext).filter(([name]) => !(name in input));
+    const ownEntries = Object.entries(initialContext).filter(
+      ([name]) => !Object.hasOwn(input, name),
+    );
     return Object.fromEntries(ownEntries);
   } catch {
     return undefined;

@@ -4,6 +4,7 @@ import { formatCountedNoun } from '../utils/format.ts';
 import { Suspicion } from './finding.ts';
 import type { HistoryOperation } from '../history/operation-tracker.ts';
 import type { Checker, CheckResult, CheckerSummaryLine } from './checker.ts';
+import { getOwn } from '../../node/wire/get-own.ts';
 
 /**
  * An entry in an actor's journal: its time, the event's idempotency key, and the timers that fired.
@@ -224,7 +225,7 @@ function findFirstDifference(value: unknown, expected: unknown, part = ''): Diff
   if (!isObject(value) || !isObject(expected)) return { part, value, expected };
   for (const name in { ...value, ...expected }) {
     const path = part === '' ? name : `${part}.${name}`;
-    const difference = findFirstDifference(value[name], expected[name], path);
+    const difference = findFirstDifference(getOwn(value, name), getOwn(expected, name), path);
     if (difference) return difference;
   }
   return { part, value, expected };

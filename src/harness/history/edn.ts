@@ -1,5 +1,6 @@
 import { parseExact, stringifyExact } from '../../node/wire/exact-json.ts';
 import { quote } from '../../node/wire/quote.ts';
+import { getOwn } from '../../node/wire/get-own.ts';
 
 /** Matches whitespace, which includes commas in EDN, and comments. */
 const WHITESPACE = /(?:[\s,]+|;.*)*/y;
@@ -136,7 +137,7 @@ function parseToken(token: string): unknown {
 
 function parseCharacter(name: string): string {
   if (/^u[\da-fA-F]{4}$/.test(name)) return String.fromCharCode(parseInt(name.slice(1), 16));
-  const character = [...name].length === 1 ? name : NAMED_CHARACTERS[name];
+  const character = [...name].length === 1 ? name : getOwn(NAMED_CHARACTERS, name);
   if (character === undefined) throw new Error(`invalid character literal ${quote(`\\${name}`)}`);
   return character;
 }

@@ -3,6 +3,7 @@ import { isClient, type Journal, type NetworkMessage } from '../cluster/network/
 import { isService } from '../cluster/services/services.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import type { Results } from '../checkers/checker.ts';
+import { getOwn } from '../../node/wire/get-own.ts';
 
 /** Counts network messages, client operations, and client requests that timed out. */
 export class MessageCounter implements Journal {
@@ -29,7 +30,7 @@ export class MessageCounter implements Journal {
     if (error !== 'net-timeout') return;
     const timeoutsByType = (this.unanswered[this.#getNode(process)] ??= {});
     const request = requests.at(-1) ?? f;
-    timeoutsByType[request] = (timeoutsByType[request] ?? 0) + 1;
+    timeoutsByType[request] = (getOwn(timeoutsByType, request) ?? 0) + 1;
   };
 
   /** The number of messages sent so far between nodes or to and from services. */

@@ -59,7 +59,7 @@ interface StateChange {
 export function diffStateValues(before: unknown, after: unknown, region = ''): StateChange[] {
   const [previous, current] = [before as StateValue | undefined, after as StateValue | undefined];
   const areBothNested = typeof previous === 'object' && typeof current === 'object';
-  if (areBothNested && Object.keys(current).every((key) => key in previous)) {
+  if (areBothNested && Object.keys(current).every((key) => Object.hasOwn(previous, key))) {
     return Object.keys(current).flatMap((key) =>
       diffStateValues(previous[key], current[key], region === '' ? key : `${region}.${key}`),
     );

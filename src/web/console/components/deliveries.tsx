@@ -7,6 +7,7 @@ import type {
 import { postServiceRequest } from '../data/api.ts';
 import { formatRouteLink } from '../use-route.ts';
 import { formatTimeSpan } from '../format.ts';
+import { getOwn } from '../../../node/wire/get-own.ts';
 
 /** Maximum number of related actors to link to. */
 const MAX_RELATED_ACTORS = 8;
@@ -18,7 +19,7 @@ type ActorAddress = UndeliveredEvent['to'];
  * machine.
  */
 function ActorLink({ data, to: { machine, id } }: { data: ConsoleData; to: ActorAddress }) {
-  const path = machine === data.name ? '' : data.links[machine];
+  const path = machine === data.name ? '' : getOwn(data.links, machine);
   const text = `${machine} ${id}`;
   return path === undefined ? <b>{text}</b> : <a href={path + formatRouteLink({ id })}>{text}</a>;
 }

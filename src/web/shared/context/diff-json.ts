@@ -1,3 +1,5 @@
+import { getOwn } from '../../../node/wire/get-own.ts';
+
 /** One difference between two JSON values. */
 export interface JsonChange {
   /** The path of the changed property or array range, such as `log.count` or `departures[2…4]`. */
@@ -20,7 +22,7 @@ export function diffJson(before: unknown, after: unknown, path = ''): JsonChange
   }
   const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
   return [...keys].flatMap((key) =>
-    diffJson(before[key], after[key], path === '' ? key : `${path}.${key}`),
+    diffJson(getOwn(before, key), getOwn(after, key), path === '' ? key : `${path}.${key}`),
   );
 }
 

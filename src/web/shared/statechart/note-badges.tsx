@@ -1,6 +1,7 @@
 import type { ChartLayout } from '../../../diagram/layout.ts';
 import { CHARACTER_WIDTH, LINE_HEIGHT } from '../../../diagram/metrics.ts';
 import { type ChartNotes, getTransitionNoteKey } from './chart-notes.ts';
+import { getOwn } from '../../../node/wire/get-own.ts';
 
 /** Draws annotations at the top-right corners of states and below transition labels. */
 export function NoteBadges({ layout, notes }: { layout: ChartLayout; notes: ChartNotes }) {
@@ -14,7 +15,7 @@ export function NoteBadges({ layout, notes }: { layout: ChartLayout; notes: Char
     })),
   ];
   return anchors.map(({ place: noteKey, x, y, width, height, isState }) => {
-    const text = notes[noteKey];
+    const text = getOwn(notes, noteKey);
     if (text === undefined) return null;
     const badgeWidth = (text.length + 1) * CHARACTER_WIDTH;
     const top = isState ? y - 0.8 * LINE_HEIGHT : y + height; // avoids covering the label
