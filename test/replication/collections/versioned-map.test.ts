@@ -95,3 +95,13 @@ describe('VersionedMap', () => {
     expect(map.delete(Number.NaN).size).toBe(3);
   });
 });
+
+it.each([null, true, false, [2]].map((key) => [key]))(
+  'VersionedMap finds its other keys after the invalid key %j is set',
+  (invalid) => {
+    const keys = [5, invalid as never, 1, 6, 'a', 2, invalid as never, 0, 7, 3];
+    const map = keys.reduce((all, key) => all.set(key, key), VersionedMap.of<Key, Key>());
+    const validKeys = [0, 1, 2, 3, 5, 6, 7, 'a'];
+    expect(validKeys.map((key) => map.get(key))).toEqual(validKeys);
+  },
+);
