@@ -73,3 +73,13 @@ describe.each(Object.entries(kinds))('%s', (_, emptyLog) => {
     );
   });
 });
+
+it('CounterLog rounds its total the same way for any order of arrival', () => {
+  const ranges = [0.1, 0.2, 0.3].map((sum, index) => ({
+    origin: `n${index}`,
+    upTo: 1,
+    values: [sum],
+  }));
+  for (const order of [ranges, ranges.toReversed()])
+    expect(CounterLog.empty.merge(order).total).toBe(0.1 + 0.2 + 0.3);
+});
