@@ -1,4 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { defineService, request, Type } from 'maelstate/raft';
+import { parseNodeArguments } from '../../../../src/node/runtime/options/command-line.ts';
+import { advanceAll } from '../../../support/raft/raft-scenario.ts';
 import {
   campaign,
   heartbeats,
@@ -40,4 +43,26 @@ test('a process that was replaced serves no read that a deposed leader confirms'
   expect(play(...depose, 'heal n0')).toEqual(['n1 → c1 write_ok']);
   expect(play('ask n2~ read 1', 'deliver n2 n0', 'deliver n0 n2~')).toEqual([]);
   expect(scenario.stateOf('n2~')?.applied.index).toBe(scenario.stateOf('n0')?.applied.index);
+});
+
+const Time = { now: Type.Number() };
+const clock = defineService({
+  requests: { declared: request({}, Time), wrapped: request({}, Time), ping: request() },
+  isRead: () => true,
+  initial: 0,
+  apply: {
+    declared: (state, _, { now }) => ({ state, reply: { now } }),
+    wrapped: (...args) => ({ state: args[0], reply: { now: args[2].now } }),
+    ping: (state) => ({ state, reply: {} }),
+  },
+});
+
+test.each([
+  ["a wrapper hides the handler's parameters", ['ask n1 wrapped']],
+  ['a later read confirms it', ['ask n1 declared', 'sync n1', 'drop', 'ask n1 ping']],
+])('a read gets the current time if %s', (_, steps) => {
+  const { play } = startElectedCluster(parseNodeArguments(clock, []));
+  for (let count = 0; count < 20; count++) play(...advanceAll(100));
+  const [reply] = play(...steps, 'settle');
+  expect(Number(reply?.split(' now ')[1])).toBeGreaterThanOrEqual(2000);
 });
