@@ -2,6 +2,7 @@ import { type Body, RpcError } from 'maelstate';
 import { isMemberRequest, membershipUnsupportedError } from '../member-requests.ts';
 import type { Command } from '../service.ts';
 import { getOwnProperty } from '../state/get-own-property.ts';
+import { findNonJsonKind } from '../state/lossy-values.ts';
 import type { RaftClientRequest, RaftStep } from './step.ts';
 
 /**
@@ -61,6 +62,21 @@ export function validateRequest(
   return new RpcError('temporarily-unavailable', text);
 }
 
+/**
+ * Warns if a write has a value that the log can't store, and returns an error with `strictData`.
+ * Only a Standard Schema can produce such a value.
+ */
+export function checkLossyCommand(step: RaftStep, command: Command): RpcError | undefined {
+  const schema = step.service.requests[command.type]?.parts;
+  const kind = schema && '~standard' in schema && findNonJsonKind(command);
+  if (!kind) return undefined;
+  const text = `The schema of "${command.type}" outputs a value that isn't JSON (${kind}). Other nodes and restarted nodes get its JSON form, so they can lose the write. Convert the value in the handler instead. With \`strictData\`, such writes are rejected.`;
+  step.warnOnce(text);
+  if (!step.latestService.strictData) return undefined;
+  // The cluster's actual version may have a correct schema.
+  return new RpcError(mayLackMigration(step) ? 'temporarily-unavailable' : 'abort', text);
+}
+
 /** Returns whether the cluster may have migrated before this node started. */
 export function mayLackMigration({ state, service, latestService }: RaftStep): boolean {
   const { hasCaughtUp, leaderState, applied, persistent } = state;
@@ -88,7 +104,9 @@ export function revalidatePendingRequests(step: RaftStep): void {
         step.reply(asked, new RpcError(code, text));
         state[queue] = state[queue].remove(seq);
       };
-      const validated = validateRequest(step, { ...asked, body });
+      let validated = validateRequest(step, { ...asked, body });
+      if (queue === 'commands' && !(validated instanceof RpcError))
+        validated = checkLossyCommand(step, validated) ?? validated;
       if (validated instanceof RpcError) {
         // A leader on an earlier release may have appended the command.
         const isIndeterminate = queue === 'commands' && seq < state.nextUnforwarded;
