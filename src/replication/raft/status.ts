@@ -2,6 +2,7 @@ import type { NodeDefinition, ServiceStatus } from 'maelstate';
 import { getCurrentMembers } from './state/members.ts';
 import type { RaftState } from './state/raft-state.ts';
 import { describeConflict } from './state/conflict.ts';
+import { checkHeldLog } from './steps/held-log.ts';
 import { describeFullState, isStateFull } from './steps/state-limit.ts';
 import { getClockOffsets } from './steps/cluster-time.ts';
 
@@ -19,6 +20,7 @@ export function getRaftStatus(snapshot: { value: unknown; context: RaftState }):
   const followers = Object.entries(leaderState?.followers ?? {}).filter(
     ([id]) => members.includes(id) || wanted.includes(id),
   );
+  const heldLogError = checkHeldLog(snapshot.context);
   return {
     role: getRaftRole(snapshot.value),
     leader: leaderId,
@@ -41,6 +43,7 @@ export function getRaftStatus(snapshot: { value: unknown; context: RaftState }):
     ...(membership.conflict && {
       conflict: describeConflict(snapshot.context.nodeId, membership.conflict),
     }),
+    ...(heldLogError && { full: heldLogError.message }),
     ...(isStateFull(snapshot.context) && { full: describeFullState(snapshot.context) }),
     ...(applied.wanted && { wanted: applied.wanted }),
     versions: applied.versions,

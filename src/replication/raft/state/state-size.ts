@@ -37,6 +37,8 @@ export interface StateSize {
   loggedLevel: NonNullable<LogEvent['level']>;
   /** For each kind of value that a snapshot can't restore, the path that a warning has named. */
   lossyPaths?: Readonly<Record<string, string>>;
+  /** Set if `strictData` keeps the log at `base`, because of the state at index `checkedAt`. */
+  hold?: { base: number; checkedAt: number } | undefined;
   /** The messages that `RaftStep.warnOnce` has logged. */
   warnings?: readonly string[];
 }

@@ -1,6 +1,7 @@
 import type { EndpointId } from 'maelstate';
 import type { FollowerResponse, LeaderUpdate, ReplicatorEvent } from '../replicator.ts';
 import { type FollowerState, initialFollowerState } from '../state/leader-state.ts';
+import { reportLossySnapshot } from './lossy-state.ts';
 import type { RaftStep } from './step.ts';
 
 const getReplicatorId = (follower: EndpointId) => `replicator.${follower}`;
@@ -102,6 +103,8 @@ export function notifyReplicatorOfResponse(
   follower: EndpointId,
   response: FollowerResponse,
 ): void {
+  if (!response.success && response.matchIndex < step.state.persistent.log.base)
+    reportLossySnapshot(step, follower);
   sendToReplicator(step, follower, {
     type: 'response',
     leader: buildLeaderUpdate(step),
