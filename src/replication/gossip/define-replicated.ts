@@ -35,6 +35,8 @@ export interface AvailableService<R extends Requests, V, C> {
   name?: string;
   /** A one-sentence description for `--help`. */
   description?: string;
+  /** If `true`, the service refuses what would otherwise lose data with a warning. */
+  strictData?: boolean;
   /** The request and reply schemas, by request type. */
   requests: R;
   /**
@@ -95,5 +97,5 @@ export function defineReplicated<const R extends Requests, V, C>(
     countKnown: ({ log }: GossipContext) =>
       Object.values(log.version()).reduce((sum, count) => sum + count, 0),
   });
-  return Object.assign(node, { requests, isRead });
+  return Object.assign(node, { requests, isRead, strictData: service.strictData === true });
 }
