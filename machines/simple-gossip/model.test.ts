@@ -31,12 +31,13 @@ const events = Object.entries(bodies).map(
 // 2. Write the model: the expected result of a sequence, computed without the node's code.
 function runModel(sequence: TestEvent[]) {
   const messages = new Set<unknown>();
-  let neighbors: string[] = [];
+  let neighbors: string[] | undefined;
   for (const { body } of sequence) {
-    if (body.type === 'topology') neighbors = body.topology['n0'] ?? ['n1', 'n2', 'n3'];
+    if (body.type === 'topology') neighbors = body.topology['n0'];
     if (body.type === 'broadcast') messages.add(body.message);
     if (body.type === 'gossip') for (const message of body.known) messages.add(message);
   }
+  neighbors ??= messages.size > 0 ? ['n1', 'n2', 'n3'] : [];
   return { messages: [...messages], neighbors };
 }
 
