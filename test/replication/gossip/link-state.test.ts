@@ -52,3 +52,30 @@ it('a link responds once to sync requests that queued up while the node was star
   time += 600; // The response was lost.
   expect(receiveFrom(afterRepeat, { seq: 3, ...ask }).owesSyncResponse).toBe(true);
 });
+
+it.each([
+  { character: 'x', megabytes: [9, 9, 9], batches: [2, 1] },
+  { character: '€', megabytes: [9, 9, 9], batches: [2, 1] },
+  { character: 'x', megabytes: [6, 21, 1], batches: [1, 1, 1] },
+])(
+  'a link splits a backlog to stay within the line limit: %j',
+  ({ character, megabytes, batches }) => {
+    const values = megabytes.map((size) =>
+      character.repeat((size * 1e6) / Buffer.byteLength(character)),
+    );
+    const backlog = emptySetLog.merge([{ origin: 'n0:1', upTo: values.length, values }]);
+    let state = createLinkState({
+      peer: 'n1',
+      follows: false,
+      budgetMs: 600,
+      now: () => 0,
+      log: backlog,
+    });
+    for (const count of batches) {
+      const { peer, body } = composeGossip(state, { news: true });
+      expect(body.news?.[0]?.values.length).toBe(count);
+      state = peer;
+    }
+    expect(state.hasMore).toBe(false);
+  },
+);
