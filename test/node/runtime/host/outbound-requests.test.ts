@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { SimulatedClock } from 'xstate';
+import { createEmptyActor, SimulatedClock } from 'xstate';
 import { OutboundRequests } from '../../../../src/node/runtime/host/outbound-requests.ts';
 
 test('OutboundRequests silently discards only the first late reply to a timed-out request', async () => {
@@ -11,4 +11,15 @@ test('OutboundRequests silently discards only the first late reply to a timed-ou
   const late = { type: 'send_ok', in_reply_to: msgId };
   expect(requests.settle('n1', late)).toBe(true);
   expect(requests.settle('n1', late)).toBe(false); // the host logs this one
+});
+
+test('OutboundRequests gives each start of a node its own request IDs', () => {
+  const getFirstId = (incarnation: number, restartCount?: number) => {
+    const requests = new OutboundRequests({ clock: new SimulatedClock(), restartCount });
+    requests.setIncarnation(incarnation);
+    return requests.registerActorRequest(createEmptyActor(), 'n1');
+  };
+  expect([getFirstId(7, 0), getFirstId(7, 1)]).toEqual([1, 1_000_001]);
+  expect([getFirstId(7), getFirstId(8)]).toEqual([7_000_001, 8_000_001]); // a service
+  expect(getFirstId(1_799_999_999_999)).toBeLessThan(2 ** 30);
 });
