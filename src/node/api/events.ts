@@ -124,7 +124,8 @@ export type DiskRequest =
    * Replaces all stored data with a snapshot.
    *
    * - Set `isSummary` if the snapshot is equivalent to the stored records (log compaction). It is
-   *   then written in the background and doesn't delay other writes.
+   *   then written in the background and doesn't delay other writes. Never modify it or its parts
+   *   afterward, or a restart can apply later records twice.
    * - Set `setsAside` if the snapshot conflicts with the stored data. The old log is then preserved
    *   next to the new one.
    */
