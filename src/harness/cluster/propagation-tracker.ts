@@ -1,5 +1,7 @@
+import { jsonKey } from '../../node/wire/canonical-json.ts';
 import type { EndpointId } from '../../node/wire/message.ts';
 import type { HistoryEvent } from '../history/history.ts';
+import { getOrAdd } from '../utils/get-or-add.ts';
 import { ValueFinder } from './value-finder.ts';
 import { isClient, type Journal, type NetworkMessage } from './network/network.ts';
 
@@ -8,13 +10,13 @@ import { isClient, type Journal, type NetworkMessage } from './network/network.t
  * implement `--kill-when replicated`.
  */
 export class PropagationTracker implements Journal {
-  /** The nodes that have received each value. */
+  /** The nodes that have received each value, by its `jsonKey`. */
   readonly #holders = new Map<unknown, Set<EndpointId>>();
   /**
    * Killed nodes that haven't received `init` again. Values sent to them before `init` don't count.
    */
   readonly #uninitializedNodes = new Set<EndpointId>();
-  readonly #finder = new ValueFinder((candidate) => this.#holders.has(candidate));
+  readonly #finder = new ValueFinder((candidate) => this.#holders.has(jsonKey(candidate)));
   readonly #addOperations: ReadonlySet<string>;
 
   /** @param adding The names of the operations that add a value. */
@@ -23,8 +25,8 @@ export class PropagationTracker implements Journal {
   }
 
   add({ type, f, value }: HistoryEvent): void {
-    if (type !== 'invoke' || !this.#addOperations.has(f) || this.#holders.has(value)) return;
-    this.#holders.set(value, new Set());
+    if (type !== 'invoke' || !this.#addOperations.has(f)) return;
+    getOrAdd(this.#holders, jsonKey(value ?? null), () => new Set());
   }
 
   received({ src, dest, body }: NetworkMessage): void {
@@ -32,7 +34,8 @@ export class PropagationTracker implements Journal {
     // This also holds for a paused node, because it will process `init` before any later message.
     if (body.type === 'init') this.#uninitializedNodes.delete(dest);
     if (isClient(dest) || this.#uninitializedNodes.has(dest)) return;
-    for (const value of this.#finder.findCandidates(body)) this.#holders.get(value)?.add(dest);
+    for (const value of this.#finder.findCandidates(body))
+      this.#holders.get(jsonKey(value))?.add(dest);
   }
 
   /** Returns whether every value that the node holds is also held by another node. */
