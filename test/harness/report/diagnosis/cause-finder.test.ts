@@ -1,7 +1,10 @@
 import { expect, it } from '@jest/globals';
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
 import type { LogDiagramRow } from '../../../../src/harness/checkers/anomaly-diagram.ts';
-import { createCauseFinder } from '../../../../src/harness/report/diagnosis/cause-finder.ts';
+import {
+  addCausesToResults,
+  createCauseFinder,
+} from '../../../../src/harness/report/diagnosis/cause-finder.ts';
 import { TrafficSummary } from '../../../../src/harness/report/recording/traffic-summary.ts';
 import { CallRecorder } from '../../../../src/harness/report/recording/call-recorder.ts';
 import type { RecordedMessage } from '../../../../src/harness/report/report-data.ts';
@@ -74,4 +77,11 @@ it('the cause finder suspects a kill of any node between two sends that received
     ],
     faults: [{ kind: 'kill', nodes: ['n2'] }],
   });
+});
+
+it('addCausesToResults suggests no fault as the cause of a missed own write', () => {
+  const findings = ['missed own write', 'G1a'].map((type) => ({ type, evidence: [{}] }));
+  const asks = ['Did a partition drop it?'];
+  const results = addCausesToResults({ findings } as never, () => ({ why: [], asks }) as never);
+  expect(results.findings.map(({ evidence }) => evidence)).toEqual([[{}], [{ asks }]]);
 });
