@@ -76,12 +76,18 @@ function hasLostData({ call, lost, read }: UnsafeOverwrite): boolean {
   return (
     read !== undefined &&
     oldValue === newValue &&
-    offsets.some((offset) => hasAssignedOffset(call, offset) && hasAssignedOffset(lost, offset))
+    offsets.some((offset) => isAssignedTwice(offset, call, lost))
   );
 }
 
-const hasAssignedOffset = ({ pendingRequests }: ServiceCall, offset: unknown) =>
-  pendingRequests.some(({ reply }) => reply?.type === 'send_ok' && reply.offset === offset);
+/** Returns whether two sends to one log, one pending during each call, both received the offset. */
+function isAssignedTwice(offset: unknown, call: ServiceCall, otherCall: ServiceCall): boolean {
+  const getSends = ({ pendingRequests }: ServiceCall) =>
+    pendingRequests.filter(({ reply }) => reply?.type === 'send_ok' && reply.offset === offset);
+  return getSends(call).some((send) =>
+    getSends(otherCall).some((other) => other !== send && other.body.key === send.body.key),
+  );
+}
 
 /**
  * Returns comparison keys for the elements of all arrays in a value. A value without arrays counts
