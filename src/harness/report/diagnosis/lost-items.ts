@@ -24,21 +24,41 @@ export function findLostItems({ calls }: CallRecorder, mayOverwrite: boolean): F
   for (const keyCalls of groupCallsByKey(calls)) {
     const lossyOverwrites = mayOverwrite ? [] : findUnsafeOverwrites(keyCalls).filter(hasLostData);
     overwritten.push(...lossyOverwrites);
+    const lastAttempts = findLastFailedAttempts(keyCalls);
+    const lastWrites = indexLastWrites(keyCalls);
     for (const [index, call] of keyCalls.entries()) {
-      const request = call.reply.type === 'error' ? findOriginatingRequest(call) : undefined;
+      const request = lastAttempts.has(call) ? findOriginatingRequest(call) : undefined;
       if (!request || !hasSuccessReply(request)) continue;
       // A value without arrays, such as the next offset, can match an unrelated request by
       // coincidence. In that case, count a later write for any of the pending requests as a retry.
       const candidates = collectArrayElements(call.request.to) ? [request] : call.pendingRequests;
-      const isRetry = (later: ServiceCall) =>
-        getWrittenValue(later) && later.pendingRequests.some((other) => candidates.includes(other));
-      const wasRetried = keyCalls.slice(index + 1).some(isRetry);
+      const wasRetried = candidates.some((other) => (lastWrites.get(other) ?? -1) > index);
       if (wasRetried) continue;
       const why = describeIgnoredCasFailure(call, request);
       addExplanation(ignoredCasFailures, why);
     }
   }
   return [createLostUpdateFinding(overwritten), ignoredCasFailures];
+}
+
+/** Returns the failed calls, except those that the node repeated, as it does to wait for a lock. */
+function findLastFailedAttempts(keyCalls: readonly ServiceCall[]): Set<ServiceCall> {
+  const attempts = new Map<unknown, ServiceCall>();
+  for (const call of keyCalls) {
+    const { node, request, reply } = call;
+    if (reply.type === 'error') attempts.set(jsonKey([node, request.from, request.to]), call);
+  }
+  return new Set(attempts.values());
+}
+
+/** Maps each client request to the index of the last successful write while it was pending. */
+function indexLastWrites(keyCalls: readonly ServiceCall[]): Map<ServedRequest, number> {
+  const indexes = new Map<ServedRequest, number>();
+  for (const [index, call] of keyCalls.entries()) {
+    if (!getWrittenValue(call)) continue;
+    for (const request of call.pendingRequests) indexes.set(request, index);
+  }
+  return indexes;
 }
 
 const hasSuccessReply = ({ reply }: ServedRequest) => reply !== undefined && reply.type !== 'error';
