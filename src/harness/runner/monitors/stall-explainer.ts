@@ -159,7 +159,7 @@ export class StallExplainer {
   }
 }
 
-/** Explains missing replies if at least half of them followed a rejected `cas` that the node didn't retry. */
+/** Explains missing replies if at least half of them followed a rejected `cas`. */
 function describeRejectedCas({
   node,
   rejectedCas,
@@ -168,8 +168,8 @@ function describeRejectedCas({
   if (!rejectedCas || rejectedCas.count < timeoutCount / 2) return undefined;
   const { message, reply } = rejectedCas.call;
   return (
-    `${message.dest} rejected ${quote(message.body)} (${String(reply?.text ?? quote(reply))}), and ${node} neither retried nor replied to the client. ` +
-    'When a cas fails, read the key and retry, or reply with an error'
+    `${message.dest} rejected ${quote(message.body)} (${String(reply?.text ?? quote(reply))}), and ${node} never replied to the client. ` +
+    'Check whether it stops after a failed cas, or retries one that cannot succeed'
   );
 }
 
