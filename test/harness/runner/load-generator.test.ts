@@ -1,0 +1,49 @@
+import { expect, it } from '@jest/globals';
+import { defineProtocol, reply, replyTo, request, RpcError } from 'maelstate';
+import { simulate } from 'maelstate/testing';
+import { defineWorkload, oneRequest, replyOf } from 'maelstate/workload';
+import { raise, setup } from 'xstate';
+import gossip from '../../../machines/simple-gossip/simple-gossip.ts';
+
+/** Only `n0` accepts `open`. A `ping` takes 500 ms. */
+const node = setup({ schemas: defineProtocol({ open: request(), ping: request() }) }).createMachine(
+  {
+    on: {
+      open: {
+        actions: reply(({ event }: any) =>
+          event.dest === 'n0' ? {} : new RpcError('abort', 'backup'),
+        ),
+      },
+      ping: { actions: raise(({ event }) => ({ type: 'due', ping: event }), { delay: 500 }) },
+      due: { actions: replyTo(({ event }: any) => event.ping) },
+    } as never,
+  },
+);
+
+const ping = { f: 'ping', value: null };
+const createWorkload = (finalCount = 0) =>
+  defineWorkload({
+    name: 'pings',
+    replies: { open: replyOf('open_ok', {}), ping: replyOf('ping_ok', {}) },
+    operations: { ping: {} },
+    hasFinalOperations: true,
+    setUp: () => ({ type: 'open' }),
+    createSession: () =>
+      oneRequest(
+        () => ({ type: 'ping' }),
+        () => null,
+      ),
+    createSource() {
+      let remaining = finalCount;
+      return { next: () => ping, nextFinal: () => (remaining-- > 0 ? ping : undefined) };
+    },
+    createChecker: () => ({ conclude: () => ({ findings: [] }) }),
+  });
+
+it.each([
+  { type: 'topology', count: 1, test: { node: gossip, workload: 'broadcast' } },
+  { type: 'open', count: 3, test: { node, workload: createWorkload() } },
+])('a node with three clients gets $count $type request(s)', async ({ type, count, test }) => {
+  const { messages } = await simulate({ ...test, nodeCount: 1, concurrency: 3, timeLimit: 1 });
+  expect(messages.filter(({ body }) => body.type === type)).toHaveLength(count);
+});
