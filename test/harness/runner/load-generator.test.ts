@@ -47,3 +47,14 @@ it.each([
   const { messages } = await simulate({ ...test, nodeCount: 1, concurrency: 3, timeLimit: 1 });
   expect(messages.filter(({ body }) => body.type === type)).toHaveLength(count);
 });
+
+it.each([
+  { concurrency: 1, valid: true },
+  { concurrency: 2, valid: false },
+])(
+  'only a node without a client may reject a custom setup request: %j',
+  async ({ concurrency, valid }) => {
+    const test = { node, workload: createWorkload(), nodeCount: 2, timeLimit: 1, concurrency };
+    expect((await simulate(test)).valid).toBe(valid);
+  },
+);
