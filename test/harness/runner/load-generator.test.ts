@@ -58,3 +58,12 @@ it.each([
     expect((await simulate(test)).valid).toBe(valid);
   },
 );
+
+it.each([
+  { count: 10, warns: false },
+  { count: 30, warns: true },
+])('the summary warns if final operations are cut off: %j', async ({ count, warns }) => {
+  const test = { node, workload: createWorkload(count), nodeCount: 1, timeLimit: 1, strict: true };
+  const { valid, summary } = await simulate(test);
+  expect([valid, summary.includes('final operations were cut off')]).toEqual([true, warns]);
+});
