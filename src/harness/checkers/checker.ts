@@ -109,6 +109,8 @@ export interface Results {
   };
   /** How many times each type of nemesis fault had an effect. */
   nemesis?: { affected: Record<string, number> };
+  /** Set if nodes restarted, but none of them then received a client request before the time limit. */
+  hasUntestedRestarts?: boolean;
   /** Counts of requests that never received a reply, by node and then by request type. */
   unanswered?: Record<string, Record<string, number>>;
 }

@@ -14,7 +14,7 @@ import { type AvailabilityGoal, OperationCounter } from './operation-counter.ts'
 import { getFindingTraits, hasType } from './finding-types.ts';
 
 /** Statistics about a run that can't be derived from its history. */
-type RunStats = Pick<Results, 'net' | 'nemesis' | 'unanswered'>;
+type RunStats = Pick<Results, 'net' | 'nemesis' | 'hasUntestedRestarts' | 'unanswered'>;
 
 /** The harness's observations of a run, apart from its history. */
 interface RunObservations {

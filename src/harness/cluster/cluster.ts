@@ -57,6 +57,8 @@ export class Cluster {
   readonly #downNodes = new Set<EndpointId>();
   readonly #missedMessageCounts = new Map<EndpointId, number>();
   #nextRequestCallbacks: (() => void)[] = [];
+  #hasRestarted = false;
+  #hasAskedRestartedNode = false;
 
   constructor(options: ClusterOptions) {
     this.#options = options;
@@ -87,10 +89,16 @@ export class Cluster {
   restart(id: EndpointId): void {
     const { setUp } = this.#options;
     this.#downNodes.delete(id);
+    this.#hasRestarted = true;
     this.#start(id);
     this.#initialize(id, () => {
       if (setUp) this.#sendSetupRequest(id, setUp(id), REPLY_TIMEOUT_MS);
     });
+  }
+
+  /** Whether nodes have restarted, but none has received a workload request after a restart. */
+  get hasUntestedRestarts(): boolean {
+    return this.#hasRestarted && !this.#hasAskedRestartedNode;
   }
 
   isDown(id: EndpointId): boolean {
@@ -166,6 +174,7 @@ export class Cluster {
 
   #start(id: EndpointId): void {
     const { host, network, onFailure, warn } = this.#options;
+    const isRestart = this.#nodes.has(id);
     let isAcceptingOutput = true;
     const ignoreFurtherOutput = (violation: Finding) => {
       isAcceptingOutput = false;
@@ -193,6 +202,7 @@ export class Cluster {
     if (this.#getPauseCount(id) > 0) node.pause();
     network.attach(id, ({ src, body }) => {
       if (this.#abandonedSetupClients.has(src)) return;
+      if (isRestart) this.#hasAskedRestartedNode ||= this.#isWorkloadClient(id, src);
       if (this.#getPauseCount(id) > 0) this.recordMissedMessage(id);
       else if (this.#nextRequestCallbacks.length > 0) this.#notifyClientRequest(id, src);
       node.deliver(src, body);
@@ -204,9 +214,13 @@ export class Cluster {
    * node setup.
    */
   #notifyClientRequest(id: EndpointId, src: EndpointId): void {
-    if (!isClient(src) || this.#setupClients.get(id)?.id === src) return;
+    if (!this.#isWorkloadClient(id, src)) return;
     for (const callback of this.#nextRequestCallbacks) callback();
     this.#nextRequestCallbacks = [];
+  }
+
+  #isWorkloadClient(node: EndpointId, src: EndpointId): boolean {
+    return isClient(src) && this.#setupClients.get(node)?.id !== src;
   }
 
   #getPauseCount(id: EndpointId): number {

@@ -98,3 +98,10 @@ it('explore suggests latency only if the services replied instantly', async () =
     stdout: expect.not.stringContaining('instantly'),
   });
 });
+
+it('explore counts the runs in which no restarted node received a request', async () => {
+  const echo = join(import.meta.dirname, '../../../bin/echo');
+  const flags = '--node-count 3 --time-limit 3 --rate 50 --nemesis kill --seed 1 --runs 2 --jobs 1';
+  const { stdout } = await cli.run(`explore -w echo --bin ${echo} ${flags}`.split(' '));
+  expect(stdout).toMatch(/In 2 of 2 runs, no restarted node .* --time-limit 40/);
+});
