@@ -12,6 +12,7 @@ const raft = join(import.meta.dirname, '../../../bin/lin-kv');
 
 it.each([
   ['--operations 0', '--node-count 2 --timers 2'],
+  ['--operations 1', '--node-count 2 --timers 2'],
   ['--operations 2', '--node-count 2 --operations 1 --timers 2'],
 ])(
   'verify reports partial coverage and suggests lower bounds when it times out with %s',
