@@ -70,7 +70,9 @@ export function withDisk(
 ): TestOptions {
   const disk = options.disk ?? (dataDir ? 'keep' : undefined);
   if (disk && !stores)
-    throw new UsageError(`--disk has no effect because ${name} does not persist data`);
+    throw new UsageError(
+      `--disk has no effect because ${name} does not persist data. If it emits disk events, export defineNode({ machine, stores: true }).`,
+    );
   const changed = disk ? { ...options, disk } : options;
   checkOptions(changed, true);
   return changed;

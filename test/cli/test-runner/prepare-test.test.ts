@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { prepareTest } from '../../../src/cli/test-runner/prepare-test.ts';
+import { prepareTest, withDisk } from '../../../src/cli/test-runner/prepare-test.ts';
 import { completeOptions } from '../../../src/harness/runner/test-options.ts';
 
 const bin = join(import.meta.dirname, '../../../bin/g-counter');
@@ -20,3 +20,8 @@ test.each([
     expect(write.mock.calls.join('').includes('use --disk keep')).toBe(warns);
   },
 );
+
+test('the error for --disk names the option that makes a node persist data', () => {
+  const options = completeOptions({ workload: 'echo', disk: 'keep' });
+  expect(() => withDisk(options, { name: 'echo', stores: false } as never)).toThrow('stores: true');
+});
