@@ -1,13 +1,15 @@
 import { isSameJson } from '../../../node/wire/canonical-json.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { isClient } from '../../cluster/network/network.ts';
-import { select, type Selection } from './exchanges.ts';
+import { select, selectFirstDelivered, type Selection } from './exchanges.ts';
 import { type ClientOperation, type ExcerptRule, selectOperation, selectRequest } from './rule.ts';
 
 /** The maximum number of messages of each kind. */
 const MAX_ADD_TRAFFIC = 4;
 const MAX_CARRIERS = 5;
 const MAX_LINK_TRAFFIC = 4;
+
+const ID_FIELDS = new Set(['msg_id', 'in_reply_to']);
 
 /**
  * Chooses the reader's last read, the add of the value, the messages that carry it, and the next
@@ -42,7 +44,7 @@ function selectPropagation(
   const wasAdded = () => addRequest.exchanges.length > 0;
   const carriers = select('first', MAX_CARRIERS, ({ src, body }) => {
     if (!wasAdded() || isClient(src)) return false;
-    return Object.keys(body).some((name) => name !== 'msg_id' && contains(body[name], value));
+    return Object.keys(body).some((name) => !ID_FIELDS.has(name) && contains(body[name], value));
   });
   const hasValue = (node: EndpointId) => {
     if (node === add.node) return wasAdded();
@@ -58,7 +60,8 @@ function selectPropagation(
     1,
     (message) => message.dest === read.node && carriers.matches(message),
   );
-  return [selectRequest(read), addRequest, lastHop, carriers, linkTraffic, addTraffic];
+  const arrival = selectFirstDelivered(lastHop.matches);
+  return [selectRequest(read), addRequest, arrival, lastHop, carriers, linkTraffic, addTraffic];
 }
 
 /** Returns whether JSON data is the value, or contains it at any depth. */
