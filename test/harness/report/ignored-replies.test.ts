@@ -41,3 +41,9 @@ it('the excerpt shows the reply that first delivered a missing value', async () 
   const { summary } = await run();
   expect(summary).toMatch(/excerpt[^]*pull_ok.*77/);
 });
+
+it('the headline and the log say that an ignored reply may have been late', async () => {
+  const { summary, logs } = await run();
+  expect(summary).toContain('Either the request had already timed out');
+  expect(logs[0]?.text).toContain('The request may have timed out');
+});

@@ -1,4 +1,5 @@
 import type { EndpointId } from '../../../node/wire/message.ts';
+import { isReply } from '../../cluster/network/network.ts';
 import type { JournalLine, SendLine } from '../../results/read-journal.ts';
 import { stringifyTruncated } from '../truncate.ts';
 import {
@@ -90,7 +91,7 @@ function toRecordedMessage(
     body: formatBody(body),
     sentAt,
     arrivedAt: [],
-    ...(newValues.length > 0 && { newValues }),
+    ...(newValues.length > 0 && { newValues, ...(isReply(body) && { isReply: true }) }),
   };
 }
 
