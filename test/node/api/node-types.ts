@@ -9,11 +9,12 @@ import {
   reply,
   replyTo,
   request,
+  responseTo,
   rpc,
   RpcError,
   Type,
 } from 'maelstate';
-import { assign, emit, setup } from 'xstate';
+import { assign, emit, enqueueActions, setup } from 'xstate';
 import { z } from 'zod';
 
 // Type tests for the node API. tsc checks this file and fails if an expected error is missing.
@@ -155,6 +156,19 @@ node.createMachine({
     share: { actions: emit({ type: 'send', dest: 'n1', body: { type: 'shaer', values: [] } }) },
   },
 });
+
+node.createMachine({
+  context,
+  on: {
+    add: { actions: enqueueActions(({ event, enqueue }) => enqueue.emit(responseTo(event))) },
+    read: { actions: emit(({ event }) => responseTo(event, { value: [] })) },
+  },
+});
+
+export const wrappedResponseTo: typeof responseTo = (asked, parts) => {
+  const response = responseTo(asked, parts);
+  return { ...response, body: { ...response.body, traceId: response.body.in_reply_to } };
+};
 
 export default defineNode({
   options: { batch: Type.Integer({ default: 1 }) },
