@@ -1,4 +1,9 @@
-import { type Chart, type ChartEdge, formatTrigger } from '../../node/statechart/chart.ts';
+import {
+  type Chart,
+  type ChartEdge,
+  flattenChartStates,
+  formatTrigger,
+} from '../../node/statechart/chart.ts';
 import { collapseStates } from '../excerpt.ts';
 import { type ChartLayout, layOutChart } from '../layout.ts';
 import { renderSvgDocument } from './svg.ts';
@@ -11,10 +16,14 @@ const MAX_LABEL_LENGTH = 24;
 
 /**
  * Renders a compact SVG for presentations. Transitions with the same source and target are merged,
- * and states with a single child are collapsed.
+ * and states with a single descendant are collapsed.
  */
 export async function toSlide(chart: Chart): Promise<string> {
-  const compact = collapseStates(chart, ({ children }) => children.length === 1, getLabelLines);
+  const compact = collapseStates(
+    chart,
+    (state) => flattenChartStates(state).length === 2,
+    getLabelLines,
+  );
   return renderSvgDocument(compact, await layOutAsSlide(compact));
 }
 
