@@ -45,7 +45,10 @@ function draw(key: string, excerpt: (chart: Chart) => Chart): string {
   };
   const text = toMermaid(excerpt(readChart(createMachine({ id: 'm.n', initial: 'a', states }))));
   const ids = [...new Set(text.match(/\bs_\w*/g))];
-  return text.replaceAll(/\bs_\w*/g, (id) => `${ids.indexOf(id)}`).replaceAll(key, 'KEY');
+  return text
+    .replaceAll('#46;', '.')
+    .replaceAll(/\bs_\w*/g, (id) => `${ids.indexOf(id)}`)
+    .replaceAll(key, 'KEY');
 }
 
 it.each(['a.b', 'a.c', '2. Review'])('the key "%s" is drawn like a key without dots', (key) => {

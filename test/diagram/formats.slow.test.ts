@@ -66,7 +66,7 @@ describe('toMermaid', () => {
     state "any child state" as s__any
     s__any --> s_outer : reset
     s__any --> s_end : quit
-    s_outer --> s_end : b: leave
+    s_outer --> s_end : b#58; leave
   }
 `,
     );
@@ -85,7 +85,7 @@ describe('toMermaid', () => {
     });
     const text = toMermaid(readChart(machine));
     const textLines = ['reset → x and y', 'restart → the machine', 'a: again → a', 'y: jump → a'];
-    expect(text).toContain(`state "${textLines.join('<br>')}" as s__does`);
+    expect(text).toContain(`state "${textLines.join('<br>').replaceAll(':', '#58;')}" as s__does`);
     expect(text.match(/ --> /g)).toHaveLength(2); // the arrows to the initial states
     expect(text.match(/^ *--$/gm)).toHaveLength(1); // the separator between the regions
   });
