@@ -36,7 +36,8 @@ function truncateValue(value: unknown, depth: number, budget: { left: number }):
   const truncateChild = (item: unknown) => truncateValue(item, depth - 1, budget);
   if (isSliceable(value)) return truncateList(value, truncateChild);
   const { size, toJSON } = value as { size?: unknown; toJSON?: () => unknown };
-  if (typeof size === 'number' && size > MAX_ITEMS) return { count: size };
+  const isCollection = Symbol.iterator in value || typeof toJSON === 'function';
+  if (isCollection && typeof size === 'number' && size > MAX_ITEMS) return { count: size };
   if (value instanceof Map || value instanceof Set) return [...value].map(truncateChild);
   if (value instanceof Error) return clip(String(value), MAX_CHARACTERS);
   return typeof toJSON === 'function'

@@ -65,3 +65,12 @@ describe('createPreview', () => {
     expect(JSON.stringify(createPreview(loop)).length).toBeLessThan(500);
   });
 });
+
+it('createPreview keeps the fields of an object that has a size but is not a collection', () => {
+  class Upload {
+    type = 'upload';
+    size = 512;
+  }
+  const fields = { type: 'upload', size: 512 };
+  expect(createPreview([fields, new Upload()])).toEqual([fields, fields]);
+});
