@@ -133,7 +133,12 @@ export class NodeInspector {
     const sessionId = this.#getSessionId(actor);
     const parent = getParentActor(actor);
     const { logic } = actor as unknown as AnyActor;
-    const definition = isStateMachine(logic) ? describeConfig(logic) : { id: actor.id };
+    const definition: { id?: unknown; context?: unknown } = isStateMachine(logic)
+      ? describeConfig(logic)
+      : { id: actor.id };
+    // Serializing an initial context runs its getters, which can throw.
+    if (typeof definition.context === 'object')
+      definition.context = createPreview(definition.context);
     this.#extraFields = actor.id === actor.sessionId ? {} : { name: getDisplayName(actor) };
     const parentSessionId = parent && this.#getSessionId(parent);
     this.#stately.actor(createInspectedActorRef(sessionId, parentSessionId, definition));
@@ -171,7 +176,7 @@ export class NodeInspector {
     this.#extraFields = {
       transitions: this.#transitions.get(actor) ?? [],
       sent: this.#sentMessages.get(actor) ?? [],
-      known: isRoot && countKnown && context ? countKnown(context as never) : null,
+      known: isRoot && countKnown && context ? tryCount(countKnown, context) : null,
       ...(nodeView && { view: nodeView }),
     };
     this.#transitions.delete(actor);
@@ -234,5 +239,14 @@ function renderView(view: View<never>, snapshot: Snapshot<unknown>): TruncatedNo
     }) as TruncatedNodeView;
   } catch {
     return undefined;
+  }
+}
+
+/** Returns `null` if the user's `countKnown` throws. */
+function tryCount(countKnown: (context: never) => number, context: unknown): number | null {
+  try {
+    return countKnown(context as never);
+  } catch {
+    return null;
   }
 }

@@ -34,6 +34,15 @@ function truncateValue(value: unknown, depth: number, budget: { left: number }):
   if (typeof value !== 'object') return clip(String(value), MAX_CHARACTERS);
   if (depth === 0) return '…';
   const truncateChild = (item: unknown) => truncateValue(item, depth - 1, budget);
+  try {
+    return truncateContainer(value, truncateChild);
+  } catch (error) {
+    // Inspection must not crash the node if a method such as `toJSON` throws.
+    return truncateChild(error);
+  }
+}
+
+function truncateContainer(value: object, truncateChild: (item: unknown) => Json): Json {
   if (isSliceable(value)) return truncateList(value, truncateChild);
   const { size, toJSON } = value as { size?: unknown; toJSON?: () => unknown };
   const isCollection = Symbol.iterator in value || typeof toJSON === 'function';
@@ -47,17 +56,27 @@ function truncateValue(value: unknown, depth: number, budget: { left: number }):
 
 function truncateList(items: Sliceable, truncateChild: (item: unknown) => Json): Json {
   const { length } = items;
-  if (length <= MAX_ITEMS) return items.slice(0).map(truncateChild);
-  return { count: length, newest: items.slice(length - NEWEST_ITEMS).map(truncateChild) };
+  // A typed array's `map` would convert each preview back to the array's element type.
+  if (length <= MAX_ITEMS) return Array.from(items.slice(0), truncateChild);
+  return { count: length, newest: Array.from(items.slice(length - NEWEST_ITEMS), truncateChild) };
 }
 
 function truncateObject(value: object, truncateChild: (item: unknown) => Json): Json {
-  const keys = Object.keys(value).filter((key) => typeof Reflect.get(value, key) !== 'function');
+  const keys = Object.keys(value).filter((key) => typeof readProperty(value, key) !== 'function');
   const entries: [string, Json][] = keys
     .slice(0, MAX_PROPERTIES)
-    .map((key) => [clip(key, MAX_CHARACTERS), truncateChild(Reflect.get(value, key))]);
+    .map((key) => [clip(key, MAX_CHARACTERS), truncateChild(readProperty(value, key))]);
   if (keys.length > MAX_PROPERTIES) entries.push(['…', `${keys.length - MAX_PROPERTIES} more`]);
   return Object.fromEntries(entries);
+}
+
+/** Returns a property's value, or the error that its getter throws. */
+function readProperty(value: object, key: string): unknown {
+  try {
+    return Reflect.get(value, key);
+  } catch (error) {
+    return error;
+  }
 }
 
 function isSliceable(value: object): value is Sliceable {

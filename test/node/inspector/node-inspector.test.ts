@@ -203,3 +203,28 @@ describe('NodeInspector', () => {
     expect(senders).toMatchObject([{ sessionId: 'n0/x:1', at: 50, sent: [beat] }]);
   });
 });
+
+function throwError(): never {
+  throw new Error('empty');
+}
+
+it.each([
+  ['a typed array', new BigUint64Array(2), ['0', '0']],
+  ['a toJSON that throws', { toJSON: throwError }, 'Error: empty'],
+  [
+    'a getter that throws',
+    Object.defineProperty({ a: 1 }, 'b', { enumerable: true, get: throwError }),
+    { a: 1, b: 'Error: empty' },
+  ],
+])('NodeInspector survives %s and a failing countKnown', (_, value, preview) => {
+  const records: NodeRecord[] = [];
+  const { observe } = new NodeInspector({
+    node: 'n0',
+    nodes,
+    now: () => 0,
+    onRecord: (record) => records.push(record),
+    countKnown: throwError,
+  });
+  createActor(createMachine({ context: { value } }), { inspect: observe }).start();
+  expect(records.at(-1)).toMatchObject({ known: null, snapshot: { context: { value: preview } } });
+});
