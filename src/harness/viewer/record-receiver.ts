@@ -1,7 +1,7 @@
 import type { WebSocket } from 'ws';
 import type { InspectionRecord, NodeRecord } from '../../node/inspector/inspection-event.ts';
 import { now } from '../../node/runtime/process-environment.ts';
-import { createPreview } from '../../node/inspector/preview.ts';
+import { createPreviewWith } from '../../node/inspector/preview.ts';
 
 /**
  * Maximum size of an inspection record. The largest records contain machine
@@ -95,19 +95,19 @@ function convertStatelyEvent(event: NodeRecord, name: string): NodeRecord {
       return {
         ...record,
         parentId: qualifyId(event.parentId),
-        snapshot: createPreview(event.snapshot),
+        snapshot: createPreviewWith(event.snapshot, 'status', 'value'),
       } as never;
     case '@xstate.event':
       return {
         ...record,
         sourceId: qualifyId(event.sourceId),
-        event: createPreview(event.event),
+        event: createPreviewWith(event.event, 'type'),
       } as never;
     case '@xstate.snapshot':
       return {
         ...record,
-        event: createPreview(event.event),
-        snapshot: createPreview(event.snapshot),
+        event: createPreviewWith(event.event, 'type'),
+        snapshot: createPreviewWith(event.snapshot, 'status', 'value'),
         transitions: [],
         sent: [],
         known: null,

@@ -26,7 +26,7 @@ import {
   RECEIVES_EVENT_TYPE,
   SENDS_EVENT_TYPE,
 } from './inspection-event.ts';
-import { createPreview } from './preview.ts';
+import { createPreview, createPreviewWith } from './preview.ts';
 
 /** The serialization depth limit. It is high enough that machine definitions aren't truncated. */
 const DEFINITION_DEPTH = 64;
@@ -114,7 +114,7 @@ export class NodeInspector {
   sent({ src, dest, body }: Message): void {
     const sender = this.#emitter ?? (this.#root as AnyActorRef);
     const messages = this.#sentMessages.get(sender) ?? [];
-    messages.push(createPreview({ src, dest, body }) as unknown as Message);
+    messages.push({ src, dest, body: createPreviewWith(body, 'type') } as Message);
     this.#sentMessages.set(sender, messages);
     // A machine's snapshot always follows its emitted events. Callback and promise actors can emit
     // at any time, so their messages need a snapshot record of their own.
@@ -196,7 +196,8 @@ export class NodeInspector {
    * the following snapshot record contain the same event.
    */
   #previewEvent(event: AnyEventObject): AnyEventObject {
-    if (this.#lastPreview.of !== event) this.#lastPreview = { of: event, is: createPreview(event) };
+    if (this.#lastPreview.of !== event)
+      this.#lastPreview = { of: event, is: createPreviewWith(event, 'type') as Json };
     return this.#lastPreview.is as unknown as AnyEventObject;
   }
 

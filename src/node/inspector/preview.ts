@@ -26,6 +26,15 @@ export function createPreview(value: unknown): Json {
   return truncateValue(value, MAX_DEPTH, budget);
 }
 
+/** Previews an object, but keeps the given properties, however much data precedes them. */
+export function createPreviewWith(value: object | undefined, ...keys: string[]): object {
+  const kept = keys.flatMap((key) =>
+    key in Object(value) ? [[key, readProperty(value!, key)]] : [],
+  );
+  const preview = createPreview(value);
+  return { ...(typeof preview === 'object' && preview), ...Object.fromEntries(kept) };
+}
+
 function truncateValue(value: unknown, depth: number, budget: { left: number }): Json {
   if (--budget.left < 0) return '…';
   if (typeof value === 'string') return clip(value, MAX_CHARACTERS);

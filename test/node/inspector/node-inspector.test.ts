@@ -228,3 +228,12 @@ it.each([
   createActor(createMachine({ context: { value } }), { inspect: observe }).start();
   expect(records.at(-1)).toMatchObject({ known: null, snapshot: { context: { value: preview } } });
 });
+
+it('NodeInspector keeps the type of an event and a message with many fields', () => {
+  const { actor, inspector, records } = createInspectedNode();
+  const body = { ...Object.fromEntries([...'abcdefghijklmnopqrstuvwxyz'].entries()), type: 'wide' };
+  actor.send(body as never);
+  expect(records.at(-1)).toMatchObject({ event: { type: 'wide' } });
+  inspector.sent({ src: 'n0', dest: 'n1', body });
+  expect(records.at(-1)).toMatchObject({ sent: [{ body: { type: 'wide' } }] });
+});
