@@ -110,6 +110,21 @@ test('the outcome stays unknown if the retry of an event finds no actor', async 
   await expect(send()).rejects.toMatchObject({ code: 20, isDefinite: true });
 });
 
+test.each([
+  [14, false],
+  [22, false],
+  [21, true],
+])(
+  'error %i for the retry of an event that can still arrive has isDefinite: %s',
+  async (code, isDefinite) => {
+    const { address } = await startNode([page(502), reply(409, code)]);
+    const carts = await connect('cart', { address, timeoutMs: 30_000, totalTimeoutMs: 30_000 });
+    const send = () => carts.send('42', { type: 'pay' });
+    await expect(send()).rejects.toMatchObject({ code, isDefinite });
+    await expect(send()).rejects.toMatchObject({ code, isDefinite: true });
+  },
+);
+
 test('a write is repeated after a 502 only if the service deduplicates it', async () => {
   const options = { timeoutMs: 30_000, totalTimeoutMs: 30_000 };
   const [current, earliest] = [

@@ -5,6 +5,8 @@ import type { Body } from '../../../node/wire/message.ts';
 export interface ClientTransport {
   /** `true` if the service has stopped permanently, so that retrying is pointless. */
   readonly hasEnded?: boolean;
+  /** `true` if an attempt can't reach the node after its retry. */
+  readonly keepsOrder?: boolean;
   /**
    * Returns the cluster's engine version. Version 2 and later deduplicate requests by message ID.
    * Version 3 and later also report when a client's session has expired.
