@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { createMachine } from 'xstate';
 import { errorCodes, type ErrorName } from '../../../src/node/wire/error-codes.ts';
+import type { Body } from '../../../src/node/wire/message.ts';
 import { ActorRequestHandler } from '../../../src/service/actors/actor-request-handler.ts';
 import { ServiceRegistry } from '../../../src/service/actors/messaging/service-registry.ts';
 import type { ServiceSettings } from '../../../src/service/actors/owner-session.ts';
@@ -43,3 +44,34 @@ test.each<[ErrorName, ErrorName]>([
     expect(await forward('timeout', 'temporarily-unavailable', later)).toBe(errorCodes[expected]);
   },
 );
+
+test('the owner drops a forwarded attempt that arrives after its retry', async () => {
+  const machine = createMachine({ id: 'order', on: { pay: { actions: () => {} } } });
+  const settings = {
+    name: 'order',
+    machine,
+    module: {},
+    registry: new ServiceRegistry(),
+  } as ServiceSettings;
+  let delayed: Body | undefined;
+  const backend = {
+    log: () => {},
+    now: () => 0,
+    isPeer: (source: string) => source === 'n0',
+    async forward(_node: string, body: Body): Promise<Body> {
+      if (delayed) return owner.handle('n0', body);
+      delayed = body;
+      return { type: 'error', code: errorCodes.timeout, text: '' };
+    },
+  };
+  const owner = new ActorRequestHandler(settings, backend);
+  const follower = new ActorRequestHandler(settings, backend);
+  const session = owner.startActors({ now: () => 0, source: {} } as never, 1, async () => {});
+  let servedCount = 0;
+  session.serve = async () => ({ count: ++servedCount });
+  follower.setOwner({ node: 'n1', token: 1 });
+  await follower.handle('c1', { type: 'send', id: '1', event: { type: 'pay' } });
+  await owner.handle('n0', delayed as Body);
+  for (const handler of [owner, follower]) handler.stop();
+  expect(servedCount).toBe(1);
+});
