@@ -1,5 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
+import { LiveActorPoller } from '../../../src/service/client/live-actors.ts';
+import { flushPromises } from '../../support/actors/actor-host-fixture.ts';
 import cart from '../../support/actors/cart.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
@@ -43,4 +45,35 @@ test('a subscriber that throws is logged, and every other callback still runs', 
   } finally {
     logError.mockRestore();
   }
+});
+
+/** Creates a poller whose requests stay open until the test responds. */
+function createPoller() {
+  const polls: { since: unknown[]; signal: AbortSignal; respond(latest: any): void }[] = [];
+  const poller = new LiveActorPoller({
+    ask: (_type, { since }: any, _holdMs, signal) =>
+      new Promise((respond) => polls.push({ since, signal, respond })),
+    send: async () => {},
+  });
+  return { poller, polls };
+}
+
+const atVersion = (version: number) => ({
+  version,
+  value: 'open',
+  context: { version },
+  status: 'active' as const,
+});
+
+test('a client polls for at most 1,000 actors per request, and close() ends every poll', async () => {
+  const { poller, polls } = createPoller();
+  const actors = Array.from({ length: 2001 }, (_, id) => poller.create(`${id}`, atVersion(1)));
+  for (const actor of actors) actor.subscribe();
+  await flushPromises();
+  expect(polls.map(({ since }) => since.length)).toEqual([1000, 1000, 1]);
+  polls.pop()?.respond({ changes: [['2000', atVersion(2)]] });
+  await flushPromises();
+  expect(actors.at(-1)?.getSnapshot().context).toEqual({ version: 2 });
+  poller.close();
+  expect(polls.filter(({ signal }) => !signal.aborted)).toEqual([]);
 });

@@ -6,6 +6,9 @@ import type { Json } from '../../../node/wire/json-value.ts';
 /** How long a node holds a long-poll request before it responds with no changes. */
 export const LONG_POLL_MS = 2000;
 
+/** Maximum number of actors in one `latest` request. */
+export const MAX_POLLED_ACTORS = 1000;
+
 /** An actor's snapshot as JSON. */
 export interface ActorView {
   value: Json;
