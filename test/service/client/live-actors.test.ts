@@ -77,3 +77,15 @@ test('a client polls for at most 1,000 actors per request, and close() ends ever
   poller.close();
   expect(polls.filter(({ signal }) => !signal.aborted)).toEqual([]);
 });
+
+test('a live actor goes back to a lower version only if the service was restored', async () => {
+  const { poller, polls } = createPoller();
+  const seen: unknown[] = [];
+  poller.create('1', atVersion(9)).subscribe(({ context }) => seen.push(context));
+  await flushPromises();
+  for (const change of [atVersion(8), { ...atVersion(3), isRestored: true }, atVersion(4)]) {
+    polls.pop()?.respond({ changes: [['1', change]] });
+    await flushPromises();
+  }
+  expect(seen).toEqual([{ version: 3 }, { version: 4 }]);
+});

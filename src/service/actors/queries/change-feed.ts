@@ -142,17 +142,18 @@ export class ChangeFeed {
         const recent = isDeleted
           ? this.#getBufferedChanges(id, version).at(-1)?.actor
           : this.#getActor(id);
-        if (recent && recent.version > version) {
-          response.changes.push([
-            id,
-            { version: recent.version, ...toStoredActorView(this.#machine, recent) },
-          ]);
+        const isRestored = !isDeleted && recent !== undefined && recent.version < version;
+        if (recent && (recent.version > version || isRestored)) {
+          const change = { version: recent.version, ...toStoredActorView(this.#machine, recent) };
+          response.changes.push([id, isRestored ? { ...change, isRestored } : change]);
         } else if (isDeleted) response.gone.push(id);
       }
       return response;
     };
     const response = withDisplayLimit(collectChanges);
-    if (response.changes.length + response.gone.length > 0) return response;
+    // An immediate response would make a client that ignores `isRestored` poll nonstop.
+    const hasNews = response.changes.some(([, { isRestored }]) => !isRestored);
+    if (hasNews || response.gone.length > 0) return response;
     await this.#waitForChange([...versions.keys()]);
     return withDisplayLimit(collectChanges);
   }

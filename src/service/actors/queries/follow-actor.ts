@@ -96,7 +96,8 @@ export interface ChangedActor extends ActorView {
 
 /** The response to a `latest` request. */
 export interface LatestChanges {
-  changes: [id: string, change: ChangedActor][];
+  /** `isRestored` marks a version below the client's, which was lost in a restore. */
+  changes: [id: string, change: ChangedActor & { isRestored?: true }][];
   /** Ids of actors that were deleted. */
   gone?: string[];
 }

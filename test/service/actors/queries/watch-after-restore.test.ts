@@ -14,8 +14,8 @@ async function createRecords() {
   return [await sendNote(), await sendNote(), await sendNote()] as const;
 }
 
-/** Watches on a node that has `local`, and has `committed` after a linearizable read. */
-function watch(local: PersistedActor, committed: PersistedActor, since: number) {
+/** Creates the reader of a node that has `local`, and has `committed` after a linearizable read. */
+function createReader(local: PersistedActor, committed: PersistedActor) {
   const actors = new Map([['a', local]]);
   const latest = async () => ({ actors: actors.set('a', committed) });
   const store = { state: { actors }, latest, now: () => 0 } as unknown as ActorStore;
@@ -23,8 +23,11 @@ function watch(local: PersistedActor, committed: PersistedActor, since: number) 
   const owner = { execute: async () => ({}), getDispatcher: () => undefined };
   const reader = new ActorReader(settings, store, owner, () => {});
   reader.stop(); // Long polls return immediately.
-  return reader.handle({ type: 'watch', id: 'a', since, msg_id: 1 });
+  return reader;
 }
+
+const watch = (local: PersistedActor, committed: PersistedActor, since: number) =>
+  createReader(local, committed).handle({ type: 'watch', id: 'a', since, msg_id: 1 });
 
 test('a watch from a version that a restore has discarded returns the current state', async () => {
   const [first, , third] = await createRecords();
@@ -39,4 +42,18 @@ test('a watch on a node that lags behind never returns a state that the watcher 
   expect(await watch(first, third, second.version)).toMatchObject({
     changes: [{ context: { count: 3 } }],
   });
+});
+
+test('a poll marks a lower version as restored, unless its node only lags behind', async () => {
+  const [first, second] = await createRecords();
+  const poll = (committed: PersistedActor) =>
+    createReader(first, committed).handle({
+      type: 'latest',
+      since: [['a', second.version]],
+      msg_id: 1,
+    });
+  expect(await poll(first)).toMatchObject({
+    changes: [['a', { context: { count: 1 }, isRestored: true }]],
+  });
+  expect(await poll(second)).toMatchObject({ changes: [] });
 });
