@@ -48,10 +48,15 @@ type Decision = boolean | undefined | Promise<boolean | undefined>;
  */
 export type FrameworkArgument = object & { call?: never; then?: never };
 
-/** Checks a request for each of the given IDs, and throws an `HttpRouteRejection` if any is denied. */
+/**
+ * Checks a request for each of the given IDs, and throws an `HttpRouteRejection` if any is denied.
+ *
+ * @param options.isOptional The request continues without this access, even if the callback throws.
+ */
 export type AccessCheck = (
   ids: readonly (string | undefined)[],
   request: AuthorizeRequest,
+  options?: { isOptional: boolean },
 ) => Promise<void>;
 
 /** The Hono environment of a request for which the application passed an `Authorize` callback. */
@@ -72,9 +77,9 @@ export async function fetchIfAuthorized(
 ): Promise<Response> {
   if (typeof authorize !== 'function') return app.fetch(request);
   const failures: unknown[] = [];
-  const check: AccessCheck = async (ids, described) => {
+  const check: AccessCheck = async (ids, described, options) => {
     const decisions = await authorizeAll(ids, (id) => authorize(id, described)).catch((error) => {
-      failures.push(error);
+      if (!options?.isOptional) failures.push(error);
       const text = 'The authorization check failed. Try again later.';
       throw new RpcError('temporarily-unavailable', text);
     });

@@ -74,3 +74,15 @@ test('a request named backup gets one warning when fetch() has an authorize call
   expect(await countWarnings(() => true)).toBe(1);
   expect(await countWarnings(() => true)).toBe(1);
 });
+
+test('permission for a request named backup does not cover GET /backup', async () => {
+  await start(defineList('backup'));
+  const download = async (...types: string[]) => {
+    const authorize = (_: unknown, { type }: { type: string }) => types.includes(type);
+    return (await served.fetch(new Request('http://localhost/backup'), authorize)).status;
+  };
+  expect(await download('backup')).toBe(403);
+  expect(await download('maelstate.backup')).toBe(403);
+  expect(await download('backup', 'maelstate.backup')).not.toBe(403);
+  expect(await download('backup', 'members.add')).not.toBe(403);
+});
