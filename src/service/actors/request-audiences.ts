@@ -17,6 +17,7 @@ type Audiences = {
 
 const selector = { id: 'user', machine: 'user' } as const;
 const command = { ...selector, key: 'user', repeated_after_ms: 'user', passedOn: 'peer' } as const;
+const deliveries = { ...selector, delivery: 'user', omitsOrphans: 'user' } as const;
 
 const AUDIENCES: Audiences = {
   send: { ...command, event: 'user', packed: 'user', onlyIfThere: 'user' },
@@ -27,9 +28,9 @@ const AUDIENCES: Audiences = {
   history: { ...selector, since: 'user', as: 'user' },
   watch: { ...selector, since: 'user', state: 'user' },
   latest: { machine: 'user', since: 'user' },
-  undelivered: { ...command, delivery: 'user', status: 'user', limit: 'user' },
-  resend: { ...selector, delivery: 'user' },
-  drop: { ...selector, delivery: 'user' },
+  undelivered: { ...command, ...deliveries, status: 'user', limit: 'user' },
+  resend: deliveries,
+  drop: deliveries,
   list: 'operator',
   count: 'operator',
   chart: 'operator',

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { RpcError } from '../../node/api/rpc-error.ts';
+import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
 import { createBodyValidator } from '../../node/api/shape.ts';
 import { Json } from '../../node/wire/json-value.ts';
 import type { Body } from '../../node/wire/message.ts';
@@ -36,10 +37,25 @@ export async function sendActorRequest(
     const request = toAuthorizeRequest(body);
     if (!isUserRequest(body)) await check([undefined], request);
     if (ids) await check(ids, request);
+    if (ids && (await selectsOrphans(requests, body)))
+      await check([undefined], request, { isOptional: true }).catch(
+        () => (body['omitsOrphans'] = true),
+      );
   }
   // The replication engine deduplicates its own requests by their source. Actors use idempotency keys.
   if (!requestId || !isActorRequestType(body.type)) return requests.ask(body, requestId);
   return requests.ask(body, { ...requestId, client: createReplyAddress(requestId.client) });
+}
+
+/**
+ * Returns whether a request with an `id` covers the events of a deleted actor, which need service-wide
+ * access. An owner that doesn't know `omitsOrphans` reports none, so it never gets a `drop` with that
+ * field, which it would reject.
+ */
+async function selectsOrphans(requests: LocalRequests, { type, id }: Body): Promise<boolean> {
+  if (type !== 'undelivered' && type !== 'resend' && type !== 'drop') return false;
+  const query = { type: 'undelivered', id, omitsOrphans: true, limit: 1 };
+  return 'hasOrphans' in unwrapReply(await requests.ask(query));
 }
 
 const validateJson = createBodyValidator('payload', { payload: Json }, {});

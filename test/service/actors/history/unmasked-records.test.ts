@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { createMachine, emit, fromPromise } from 'xstate';
 import { ActorReader } from '../../../../src/service/actors/actor-reader.ts';
 import { pack } from '../../../../src/service/actors/serialization.ts';
+import { deserializeActorState } from '../../../../src/service/actors/system/persisted-actor.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 
 const USER_INFO = 'shop:made-up-password';
@@ -26,8 +27,17 @@ async function createReader() {
     JSON.stringify(fixture.changes).replaceAll('(hidden)', USER_INFO),
   );
   const event = pack({ type: 'report', error: new Error(message) });
+  const from = deserializeActorState(machine, changes[0].actor.text).snapshot.sessionId;
   const sent = [
-    { key: 'k', type: 'report', to: { machine: 'm', id: 'b' }, at: 0, event, problem: message },
+    {
+      key: 'k',
+      type: 'report',
+      from,
+      to: { machine: 'm', id: 'b' },
+      at: 0,
+      event,
+      problem: message,
+    },
   ];
   const records = changes.map(({ actor, happened, emitted }) => ({
     actor,
