@@ -83,6 +83,8 @@ export function addActorRoutes(
         type,
         id,
         ...parseRequestHeaders(context),
+        ...(type === 'end' &&
+          context.req.query('onlyIfActive') === 'true' && { onlyIfActive: true }),
         ...(bodyField !== undefined && json !== '' && { [bodyField]: parseJsonBody(json) }),
       }));
     });

@@ -23,7 +23,7 @@ const AUDIENCES: Audiences = {
   send: { ...command, event: 'user', packed: 'user', onlyIfThere: 'user' },
   start: { ...command, input: 'user', packed: 'user', at: 'test', hasJournal: 'test' },
   retry: command,
-  end: command,
+  end: { ...command, onlyIfActive: 'user' },
   get: selector,
   history: { ...selector, since: 'user', as: 'user' },
   watch: { ...selector, since: 'user', state: 'user' },

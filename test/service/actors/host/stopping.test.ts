@@ -1,0 +1,27 @@
+import { expect, test } from '@jest/globals';
+import { createMachine } from 'xstate';
+import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
+import cart from '../../../support/actors/cart.ts';
+import { useServices } from '../../../support/actors/use-services.ts';
+
+const start = useServices();
+
+test('DELETE with onlyIfActive stops an active actor, and retains a stopped one', async () => {
+  const carts = await start(cart);
+  await carts.start('1');
+  const url = 'http://localhost/cart/1?onlyIfActive=true';
+  const stop = async () => (await carts.fetch(new Request(url, { method: 'DELETE' }))).status;
+  expect([await stop(), await stop()]).toEqual([200, 412]);
+  expect((await carts.get('1')).status).toBe('stopped');
+});
+
+test('a stop with onlyIfActive retains an actor that an expired timer fails first', async () => {
+  const fixture = new ActorHostFixture(
+    createMachine({ after: { 5: { guard: () => JSON.parse('') } } }),
+  );
+  await fixture.start('1');
+  fixture.stall(5);
+  const stopping = fixture.host.serve({ type: 'end', id: '1', onlyIfActive: true });
+  await expect(stopping).rejects.toMatchObject({ reason: 'precondition-failed' });
+  expect(fixture.view('1').status).toBe('error');
+});
