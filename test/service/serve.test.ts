@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from '@jest/globals';
+import { afterAll, expect, jest, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { createMachine, fromPromise } from 'xstate';
 import echo from '../../machines/echo/echo.ts';
@@ -233,4 +233,18 @@ test.each([
   const log = (text: string) => void logged.push(text);
   await (await serve(source as typeof cart, { ...options, token: 'a'.repeat(32), log })).close();
   expect(logged.filter((text) => text.includes('token option'))).toHaveLength(count);
+});
+
+test.each([
+  ['one machine', cart],
+  ['a group', { cart }],
+])('a message goes to stderr if the log function of %s rejects', async (_, source) => {
+  const write = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  try {
+    const log = () => Promise.reject(new Error('The log server is down'));
+    await (await serve(source as typeof cart, { log })).close();
+    expect(write.mock.calls.join()).toContain('in memory only');
+  } finally {
+    write.mockRestore();
+  }
 });

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { encodeMessage } from '../../../node/runtime/encode.ts';
 import type { Log } from '../../../node/api/log.ts';
-import { createLog } from '../../../node/runtime/log.ts';
+import { resolveLog } from '../../resolve-log.ts';
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
 import { getAnyNodeSubject } from '../../../transport/nats/subscribe-node.ts';
 import { MessageBatcher } from '../../../transport/nats/message-batcher.ts';
@@ -31,10 +31,10 @@ interface PendingReply {
 export async function createNatsCaller(
   url: string,
   cluster: string,
-  log: Log = createLog(process.stderr),
+  log?: Log,
 ): Promise<ClientTransport> {
   const id = `c-${randomUUID()}`;
-  const wire = await NatsTransport.connect(url, cluster, id, log, true);
+  const wire = await NatsTransport.connect(url, cluster, id, resolveLog(log), true);
   const subject = wire.getSubject(id);
   const selector = new NodeSelector(wire);
   const pending = new Map<number, PendingReply>();
