@@ -1,5 +1,5 @@
 import type { Log } from '../../../node/api/log.ts';
-import { TransientError } from './database-error.ts';
+import { OpenTransactionError } from './database-error.ts';
 import {
   CONNECT_TIMEOUT_MS,
   destroyConnection,
@@ -19,8 +19,8 @@ const ADVICE =
 /**
  * Returns a function that checks a connection out of an application's pool. The pool doesn't reset
  * its connections, and in a transaction that the application has left open, writes would succeed
- * without ever committing. The function skips such a connection, and rejects with a
- * `TransientError` if the pool has no other.
+ * without ever committing. The function skips such a connection, and rejects with an
+ * `OpenTransactionError` if the pool has no other.
  *
  * Some applications, and especially their tests, run every query in a transaction on purpose. If
  * the pool has only one connection, or has never had one outside a transaction, it only warns.
@@ -42,7 +42,7 @@ export function createBorrower(
       } finally {
         connection.release(false); // Closing it would discard the application's own writes.
       }
-      throw new TransientError(`a connection in the pool has an open transaction. ${ADVICE}`);
+      throw new OpenTransactionError(`a connection in the pool has an open transaction. ${ADVICE}`);
     } else if (!hasWarned) {
       hasWarned = true;
       const text =
