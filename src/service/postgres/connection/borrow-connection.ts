@@ -32,7 +32,18 @@ export function createBorrower(
   let hasSeenAutocommit = false;
   let hasWarned = false;
   const hasAnother = () => !!pool.idleCount || pool.totalCount < (pool.options?.max ?? 0);
+  // Otherwise, one transaction that is open at startup would look intentional.
+  async function findAutocommit(heldCount = 1): Promise<void> {
+    const connection = await pool.connect();
+    hasSeenAutocommit = !(await isInTransaction(connection));
+    // A test's pool can hand out one connection any number of times.
+    if (!hasSeenAutocommit && hasAnother() && heldCount <= pool.totalCount)
+      await findAutocommit(heldCount + 1).catch(() => {});
+    connection.release(false);
+  }
+  let firstSearch: Promise<void> | undefined;
   return async function borrow(): Promise<PostgresConnection> {
+    await (firstSearch ??= findAutocommit().catch(() => {})); // The next line reports an error.
     const connection = await pool.connect();
     if (!(await isInTransaction(connection))) hasSeenAutocommit = true;
     else if (hasSeenAutocommit && pool.options?.max !== 1) {
