@@ -172,3 +172,18 @@ test('no history is stored if the history option is 0', async () => {
   expect(readdirSync(join(dataDir, 'n0'))).not.toContain('history');
   await orders.close();
 });
+
+function readStoredHistory(dataDir: string): string {
+  const folder = join(dataDir, 'n0/history');
+  const shards = readdirSync(folder).filter((name) => /^\d+$/.test(name));
+  return shards.map((name) => readFileSync(join(folder, name), 'utf8')).join('');
+}
+
+test('a graceful shutdown writes the buffered history', async () => {
+  const dataDir = join(directory, 'closed');
+  const { orders } = await start(dataDir);
+  await orders.send('1', { type: 'add', item: 'green tea' });
+  await orders.close();
+  expect(readStoredHistory(dataDir)).toContain('green tea');
+  expect(readdirSync(join(dataDir, 'n0/history'))).toContain('written-until');
+});
