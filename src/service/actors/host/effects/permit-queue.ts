@@ -20,8 +20,12 @@ export class PermitQueue {
   readonly #source: PermitSource | undefined;
   readonly #running = new Set<PermitRequest>();
   readonly #waiting = new Set<PermitRequest>();
-  /** Orders `#waiting`. It may still contain requests that were removed. */
-  readonly #order = new TinyQueue<PermitRequest>([], (a, b) => a.dueAt - b.dueAt);
+  /** Orders `#waiting` by due time, and then by arrival. It may still contain requests that were removed. */
+  readonly #order = new TinyQueue<{ request: PermitRequest; arrival: number }>(
+    [],
+    (a, b) => a.request.dueAt - b.request.dueAt || a.arrival - b.arrival,
+  );
+  #arrivals = 0;
 
   /** @param source omitted if this queue has the whole limit to itself */
   constructor(limit: number, source?: PermitSource) {
@@ -36,7 +40,7 @@ export class PermitQueue {
 
   add(request: PermitRequest): void {
     this.#waiting.add(request);
-    this.#order.push(request);
+    this.#order.push({ request, arrival: this.#arrivals++ });
     if (this.#source) this.#source.onDemandChange();
     else this.grant(this.#limit - this.#running.size);
   }
@@ -62,8 +66,9 @@ export class PermitQueue {
   }
 
   #peek(): PermitRequest | undefined {
-    const order = this.#order;
-    while (order.length > 0 && !this.#waiting.has(order.peek() as PermitRequest)) order.pop();
-    return order.peek();
+    for (; ; this.#order.pop()) {
+      const request = this.#order.peek()?.request;
+      if (!request || this.#waiting.has(request)) return request;
+    }
   }
 }

@@ -1,0 +1,39 @@
+import { expect, test } from '@jest/globals';
+import { assign, fromPromise, setup, spawnChild } from 'xstate';
+import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
+
+const MESSAGES = [0, 1, 2, 3, 4, 5];
+
+/** Starts an actor that sends each message with a promise, one at a time. */
+async function startMailing({ hasIds = true, strictErrors = false } = {}) {
+  const calls: unknown[] = [];
+  const pending: ((response: unknown) => void)[] = [];
+  const mail = fromPromise(({ input }) => {
+    calls.push(input);
+    return new Promise((resolve) => pending.push(resolve));
+  });
+  const machine = setup({ actors: { mail } }).createMachine({
+    entry: MESSAGES.map((input) =>
+      spawnChild('mail', { input, id: hasIds ? `mail${input}` : undefined }),
+    ),
+    on: { 'xstate.done.actor.*': { actions: assign(({ event }) => ({ id: event['output'].id })) } },
+  });
+  const fixture = new ActorHostFixture(machine, {
+    strictErrors,
+    limits: { mail: { concurrency: 1 } },
+  });
+  await fixture.start('1');
+  const respondToAll = async () => {
+    while (pending.length > 0) {
+      pending.shift()?.({ id: 'receipt' });
+      await flushPromises();
+    }
+  };
+  return { fixture, calls, pending, respondToAll };
+}
+
+test('queued calls with the same due time start in the order of their arrival', async () => {
+  const { calls, respondToAll } = await startMailing();
+  await respondToAll();
+  expect(calls).toEqual(MESSAGES);
+});
