@@ -1,0 +1,32 @@
+/** The calls in progress that each signal aborts. */
+const callsBySignal = new WeakMap<AbortSignal, Set<AbortController>>();
+
+/** All calls share this listener, because Node.js warns if a signal has more than ten. */
+function abortCalls(this: AbortSignal): void {
+  for (const call of callsBySignal.get(this) ?? []) call.abort(this.reason);
+}
+
+/**
+ * Calls `run` with a signal that aborts when any of `signals` does. Unlike `AbortSignal.any` in
+ * Node.js 20, it leaves nothing behind in a long-lived signal.
+ */
+export async function withAnySignal<T>(
+  signals: readonly AbortSignal[],
+  run: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  for (const signal of signals) signal.throwIfAborted();
+  const call = new AbortController();
+  for (const signal of signals) {
+    callsBySignal.set(signal, (callsBySignal.get(signal) ?? new Set()).add(call));
+    signal.addEventListener('abort', abortCalls);
+  }
+  try {
+    return await run(call.signal);
+  } finally {
+    for (const signal of signals) {
+      const calls = callsBySignal.get(signal);
+      calls?.delete(call);
+      if (calls?.size === 0) signal.removeEventListener('abort', abortCalls);
+    }
+  }
+}
