@@ -1,4 +1,5 @@
 import { type AnyEventObject, type Observer, toObserver } from 'xstate';
+import { releaseInterpreter } from '../../../../node/interpreter/fast.ts';
 import { getCurrentSnapshot, isStopped } from '../../../../node/xstate/actor-internals.ts';
 import type { SystemActor } from '../system-actor.ts';
 import { type AsyncContext, captureContext } from './async-context.ts';
@@ -88,6 +89,7 @@ export class EffectQueue {
       committed.hasEnded = isStopped(actor) || snapshot?.status !== 'active';
       if (committed.hasEnded) state.actors.delete(sessionId);
       else state.actors.set(sessionId, committed);
+      releaseInterpreter(actor);
     }
     this.#changed = [];
     this.#context = undefined;

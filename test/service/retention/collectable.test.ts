@@ -1,0 +1,56 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, test } from '@jest/globals';
+import { createMachine, fromCallback, fromPromise } from 'xstate';
+import { ActorHostFixture, flushPromises } from '../../support/actors/actor-host-fixture.ts';
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
+
+/** The objects that the current test expects to be freed. */
+const tracked: WeakRef<object>[] = [];
+
+function createTracked(): object {
+  const data = { rows: [1, 2, 3] };
+  tracked.push(new WeakRef(data));
+  return data;
+}
+
+/** Returns each tracked object, or `undefined` in its place if it was freed. */
+async function takeTracked(): Promise<unknown[]> {
+  await flushPromises();
+  collectGarbage();
+  return tracked.splice(0).map((reference) => reference.deref());
+}
+
+test.each<[string, object]>([
+  [
+    'result of a promise',
+    { invoke: { src: fromPromise(async () => createTracked()), onDone: 'resting' } },
+  ],
+  [
+    'event of a callback',
+    {
+      invoke: {
+        src: fromCallback(({ sendBack }) => sendBack({ type: 'loaded', data: createTracked() })),
+      },
+    },
+  ],
+  [
+    'result of an action',
+    {
+      entry: async ({ self }: any) => {
+        self.send({ type: 'loaded' });
+        return createTracked();
+      },
+    },
+  ],
+])('an actor that waits for a timer does not hold the %s', async (_, loading) => {
+  const states = { loading, resting: { after: { 1000: 'loading' } } };
+  const fixture = new ActorHostFixture(
+    createMachine({ initial: 'loading', on: { loaded: '.resting' }, states }),
+  );
+  await fixture.start('1');
+  expect(await takeTracked()).toEqual([undefined]);
+  expect(fixture.view('1').value).toBe('resting');
+});
