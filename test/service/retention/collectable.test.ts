@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { createMachine, fromCallback, fromPromise } from 'xstate';
 import { ActorHostFixture, flushPromises } from '../../support/actors/actor-host-fixture.ts';
 
@@ -53,4 +53,22 @@ test.each<[string, object]>([
   await fixture.start('1');
   expect(await takeTracked()).toEqual([undefined]);
   expect(fixture.view('1').value).toBe('resting');
+});
+
+const DAY_MS = 24 * 3600 * 1000;
+
+test.each<[string, (fixture: ActorHostFixture) => Promise<unknown>]>([
+  ['by a request', (fixture) => fixture.end('1')],
+  ['after its retention period', (fixture) => fixture.pass(DAY_MS)],
+])('an actor that is deleted %s leaves no context or timer in memory', async (_, remove) => {
+  const fixture = new ActorHostFixture(
+    createMachine({ context: () => ({ data: createTracked() }) }),
+  );
+  await fixture.start('1');
+  await fixture.end('1');
+  await remove(fixture);
+  expect(await takeTracked()).toEqual([undefined]);
+  const wake = jest.spyOn(fixture.host, 'wake');
+  await fixture.pass(DAY_MS);
+  expect(wake).not.toHaveBeenCalled();
 });
