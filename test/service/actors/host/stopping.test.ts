@@ -25,3 +25,18 @@ test('a stop with onlyIfActive retains an actor that an expired timer fails firs
   await expect(stopping).rejects.toMatchObject({ reason: 'precondition-failed' });
   expect(fixture.view('1').status).toBe('error');
 });
+
+test.each(['cached', 'evicted'])(
+  'a late self.stop() is stored if its actor is %s',
+  async (place) => {
+    let stop = () => {};
+    const fixture = new ActorHostFixture(
+      createMachine({ entry: ({ self }) => void (stop = () => self.stop()) }),
+    );
+    await fixture.start('1');
+    if (place === 'evicted') fixture.host.evict('1', Infinity);
+    stop();
+    await fixture.pass(0);
+    expect(fixture.view('1').status).toBe('stopped');
+  },
+);
