@@ -6,6 +6,7 @@ import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { assign, emit, fromPromise, setup } from 'xstate';
 import type { ActorHistory } from '../../../../src/service/actors/queries/follow-actor.ts';
+import { waitUntil } from '../../../support/wait-until.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'history-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -186,4 +187,20 @@ test('a graceful shutdown writes the buffered history', async () => {
   await orders.close();
   expect(readStoredHistory(dataDir)).toContain('green tea');
   expect(readdirSync(join(dataDir, 'n0/history'))).toContain('written-until');
+});
+
+test('with the history option 0, an erasure still removes deleted actors from a stored history', async () => {
+  const dataDir = join(directory, 'disabled');
+  const { orders: recording } = await start(dataDir);
+  for (const id of ['deleted', 'living']) await recording.send(id, { type: 'add', item: 'tea' });
+  await recording.close();
+  expect(readStoredHistory(dataDir)).toContain('deleted');
+  const { orders } = await start(dataDir, { history: 0 });
+  await orders.start('unrecorded');
+  while (!(await orders.end('deleted')).isGone);
+  await orders.fetch(new Request('http://localhost/erase', { method: 'POST' }));
+  await waitUntil(() => !readStoredHistory(dataDir).includes('deleted'));
+  await orders.close();
+  expect(readStoredHistory(dataDir)).toContain('living');
+  expect(readStoredHistory(dataDir)).not.toContain('unrecorded');
 });
