@@ -15,6 +15,11 @@ export interface SentEvent {
   to: Reference;
   /** The `sessionId` of its sender, which may be a child machine. */
   from: string;
+  /**
+   * Why the delivery was rejected or stopped. If set, the delivery is a dead letter and is retained
+   * until it is resent or dropped.
+   */
+  problem?: string;
 }
 
 /** Identifies the code of a machine that has shards. See `isLater`. */
@@ -40,11 +45,6 @@ export interface Delivery extends SentEvent {
   hops: number;
   /** The definition that sent the event. Present only between the actors of one machine that has shards. */
   definition?: Definition | undefined;
-  /**
-   * Why the delivery was rejected or stopped. If set, the delivery is a dead letter and is retained
-   * until it is resent or dropped.
-   */
-  problem?: string;
   /** A rejection that the sender could not process yet. Read it with `getPendingRejection`. */
   rejection?: { key: string; reason: string } | undefined;
 }

@@ -88,3 +88,25 @@ test('a delayed event for a finished child is discarded at its due time', async 
   await fixture.pass(10);
   expect(fixture.disk.get('a')?.dueAt).toBeUndefined();
 });
+
+test('an oversized event fails its step, but a delayed one becomes a dead letter', async () => {
+  const send = (length: number, delay?: number) =>
+    sendTo<any, any, any, any, any>(
+      { machine: 'mail', id: 'b' },
+      { type: 'note', text: 'x'.repeat(length) } as any,
+      { delay },
+    );
+  const on = {
+    now: { actions: send(950_000) },
+    later: { actions: [send(950_000, 5), send(1, 6)] },
+  };
+  const fixture = new ActorHostFixture(createMachine({ on }));
+  await expect(fixture.send('a', { type: 'now' })).rejects.toThrow('exceeds the limit');
+  await fixture.send('a', { type: 'later' });
+  await fixture.pass(6);
+  expect(fixture.view('a').status).toBe('active');
+  expect(fixture.state.sent.get('a')?.map(({ problem, number }) => [problem, number])).toEqual([
+    [expect.stringContaining('exceeds the limit'), 1],
+    [undefined, 1], // The dead letter leaves no gap in the receiver's stream.
+  ]);
+});
