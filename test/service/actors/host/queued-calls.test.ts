@@ -37,3 +37,24 @@ test('queued calls with the same due time start in the order of their arrival', 
   await respondToAll();
   expect(calls).toEqual(MESSAGES);
 });
+
+const rejection = () => Promise.reject(new Error('HTTP 503'));
+const makesAssignThrow = () => undefined;
+
+test.each([
+  ['an assign throws', makesAssignThrow, {}],
+  ['an assign throws with strictErrors', makesAssignThrow, { strictErrors: true }],
+  ['an assign throws and the calls have no IDs', makesAssignThrow, { hasIds: false }],
+  ['a call rejects', rejection, {}],
+  ['a call without an ID rejects', rejection, { hasIds: false }],
+])('queued calls wait for a retry if their actor fails because %s', async (_, respond, options) => {
+  const { fixture, calls, pending, respondToAll } = await startMailing(options);
+  pending.shift()?.(respond());
+  await flushPromises();
+  expect(fixture.view('1').status).toBe('error');
+  await respondToAll();
+  expect(calls.splice(0)).toHaveLength(2); // The second call got its permit before the failure.
+  await fixture.retry('1');
+  await respondToAll();
+  expect(calls.toSorted()).toEqual(MESSAGES);
+});
