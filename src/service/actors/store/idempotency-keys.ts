@@ -9,6 +9,9 @@
  * | `!EXPIRES_AT DIGEST` | 3                   | No transition handled this retried event      |
  * | `DIGEST BEGAN_AT`    | 4                   | Like `DIGEST`, plus the actor's creation time |
  *
+ * If an event wasn't taken but its step had effects, `EXPIRES_AT` is `NEVER_EXPIRES`, and `BEGAN_AT`
+ * follows the digest.
+ *
  * Times are in milliseconds since the Unix epoch. The SQL in `postgres/tables/key-table.ts` also
  * recognizes the form of an unhandled event.
  */
@@ -29,6 +32,8 @@ export interface ParsedDigest {
  * the last 50,000 to 100,000 keys. That is sized to outlast client retries.
  */
 export const KEYS_PER_GENERATION = 50_000;
+
+export const NEVER_EXPIRES = Number.MAX_SAFE_INTEGER;
 
 const UNHANDLED_PREFIX = '!';
 
@@ -53,8 +58,8 @@ export const encodeUnhandledDigest = (digest: string, expiresAt: number): string
 /** Reverses `encodeAppliedDigest` and `encodeUnhandledDigest`. */
 export function parseKeyDigest(stored: string): ParsedDigest {
   if (stored.startsWith(UNHANDLED_PREFIX)) {
-    const [expiresAt, digest = ''] = stored.slice(UNHANDLED_PREFIX.length).split(' ');
-    return { digest, expiresAt: Number(expiresAt) };
+    const [expiresAt, ...rest] = stored.slice(UNHANDLED_PREFIX.length).split(' ');
+    return { ...parseKeyDigest(rest.join(' ')), expiresAt: Number(expiresAt) };
   }
   const [digest = '', beganAt] = stored.split(' ');
   return beganAt === undefined ? { digest } : { digest, beganAt: Number(beganAt) };

@@ -7,6 +7,7 @@ import type { ActorsState } from '../../store/actors.ts';
 import {
   encodeStoredKey,
   encodeUnhandledDigest,
+  NEVER_EXPIRES,
   parseKeyDigest,
   parseStoredKey,
 } from '../../store/idempotency-keys.ts';
@@ -51,6 +52,13 @@ export const markAsUnhandled = (
   asked: encodeUnhandledDigest(asked, now + MAX_IN_FLIGHT_MS),
 });
 
+/**
+ * Marks the digest of an event that wasn't taken, but whose step had effects. A retry must never
+ * repeat them, so the record lasts as long as that of a taken event.
+ */
+export const markAsIncidental = (digest: string): string =>
+  encodeUnhandledDigest(digest, NEVER_EXPIRES);
+
 const keyCounts = new WeakMap<object, number>();
 
 /** Looking up a new string as a property makes V8 intern it, which is slow, so skip empty objects. */
@@ -62,7 +70,7 @@ function hasKeys(immutable: object): boolean {
 /**
  * Looks up the result of an earlier request with the same idempotency key. Returns whether that
  * request took effect (`taken`) and, if recorded, the creation time of its actor (`beganAt`).
- * Returns `undefined` if the request is new.
+ * `isProvisional` marks the result of `markAsUnhandled`. Returns `undefined` if the request is new.
  *
  * @throws RpcError if the key was used for a different request.
  */
@@ -74,7 +82,7 @@ export function findPreviousResult(
     erasure,
   }: Pick<ActorsState, 'earlierKeys' | 'erasure'> & { keys: Pick<ActorsState['keys'], 'get'> },
   now: () => number,
-): { taken: boolean; beganAt?: number } | undefined {
+): { taken: boolean; beganAt?: number; isProvisional?: true } | undefined {
   if (!record) return undefined;
   const { key: storedKey } = record;
   const deletedActorDigest =
@@ -86,9 +94,10 @@ export function findPreviousResult(
   if (storedDigest === true) return { taken: true };
   const { digest, expiresAt, beganAt } = parseKeyDigest(storedDigest);
   const isSameRequest = digest === record.asked;
-  if (expiresAt !== undefined)
-    return isSameRequest && now() < expiresAt ? { taken: false } : undefined;
-  if (isSameRequest) return { taken: true, ...(beganAt !== undefined && { beganAt }) };
+  const taken = expiresAt === undefined;
+  if (!taken && expiresAt !== NEVER_EXPIRES)
+    return isSameRequest && now() < expiresAt ? { taken, isProvisional: true } : undefined;
+  if (isSameRequest) return { taken, ...(beganAt !== undefined && { beganAt }) };
   const [id, key] = parseStoredKey(storedKey);
   const text = `Idempotency key "${key}" was already used for a different request to actor "${id}". Use a unique key for each request.`;
   throw new RpcError('key-already-exists', text);
