@@ -106,7 +106,7 @@ test('an actor in a removed state is listed as waiting and resumes after a rollb
   const { fixture, machine } = await startAndUpgrade();
   expect(fixture.logs).toEqual([
     expect.stringContaining(
-      "42: Actor cannot continue: Waiting for a machine version that has state paying. In the machine's module, export a migrate function",
+      "42: Actor cannot continue: Waiting for a machine version that has state paying. In the machine's module, return a state from a new migration step",
     ),
   ]);
   expect(fixture.logs[0]).toContain('If you call serve(), pass it the whole module');

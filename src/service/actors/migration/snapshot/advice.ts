@@ -16,7 +16,10 @@ export function formatAdvice(problem: MigrationMismatchError, module: MachineMod
     if (others.length > 0) notes.add(`${key} can also map to ${others.join(' or ')}.`);
     if (!name) notes.add(`An earlier deployment used this entry for ${key}, so rename ${best}.`);
   }
-  const hook = module.migrate ? 'make migrate return a state' : 'export a migrate function';
+  const hook =
+    typeof module.migrate === 'function'
+      ? 'make migrate return a state'
+      : 'return a state from a new migration step';
   const line = `export const renamed = { ${[...entries].join(', ')} }`;
   notes.add('If you call serve(), pass it the whole module (import * as).');
   return `In the machine's module, ${problem.isState ? `${hook} or ` : ''}add ${line}. ${[...notes].join(' ')}`;
