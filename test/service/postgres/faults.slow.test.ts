@@ -28,7 +28,7 @@ import { isThorough, runs } from '../../support/runs.ts';
  * - FAULTS is a comma-separated list of the faults to inject, and ROUNDS repeats them.
  * - PROCESSES is the number of processes, at least 2.
  * - SERVICE_OPTIONS holds additional options for `serve()` as JSON. `run` gets them as flags.
- * - RELEASE is the directory of another built release to test.
+ * - RELEASE is the directory of another built release to test. Deployments need migration steps.
  */
 const { SEED = '1', ENTRY, FAULTS, ROUNDS = runs(1, 2), PROCESSES } = process.env;
 const { SERVICE_OPTIONS = '{}', RELEASE = CURRENT_RELEASE } = process.env;

@@ -1,4 +1,4 @@
-import type { Migrate } from 'maelstate/client';
+import type { Migrate, MigrationSteps } from 'maelstate/client';
 import { type AnyActorRef, assign, emit, fromPromise, sendTo, setup } from 'xstate';
 
 /*
@@ -11,11 +11,13 @@ const VERSION = Number(process.env['VERSION'] ?? 1);
 /** Each version stores amounts in half the unit of its predecessor, so a repeated migration changes a balance. */
 const UNITS_PER_DOLLAR = 2 ** (VERSION - 1);
 
-export const migrate: Migrate = ({ version, context }) => {
-  const steps = VERSION - Number(version);
-  if (steps < 0 && !process.env['CONVERTS_BACK']) return undefined;
-  return { context: { ...context, balance: context.balance * 2 ** steps } };
-};
+const scale =
+  (factor: number): Migrate =>
+  ({ context }) => ({ context: { ...context, balance: context.balance * factor } });
+
+export const migrate: MigrationSteps = {};
+for (let version = 2; version <= VERSION; version++) migrate[version] = scale(2);
+if (process.env['CONVERTS_BACK']) migrate[VERSION + 1] = { down: scale(1 / 2) };
 
 /** With shards, the versions send each other events that differ in type and payload. */
 const HAS_SHARDS = 'shards' in JSON.parse(process.env['SERVICE_OPTIONS'] ?? '{}');

@@ -105,6 +105,12 @@ export class Workload {
     );
   }
 
+  /** Makes a deposit to an account that the clients don't use, and enters it in the ledger. */
+  async deposit(id: string, dollars: number): Promise<void> {
+    await this.send(id, { type: 'deposit', dollars });
+    this.#balances.set(id, (this.#balances.get(id) ?? 0) + dollars);
+  }
+
   async get(id: string) {
     const { body } = await waitUntil(async () => {
       const response = await this.#request('GET', id);
@@ -149,7 +155,11 @@ export class Workload {
     const getDollars = async (id: string) =>
       (await this.get(id)).context.balance / 2 ** (version - 1);
     const balances = new Map<string, number>();
-    for (const id of ACCOUNTS) balances.set(id, await getDollars(id));
+    for (const id of this.#balances.keys()) {
+      // The background migration may not have reached an idle account yet.
+      await this.send(id, { type: 'annotate', note: 'audited' });
+      balances.set(id, await getDollars(id));
+    }
     assert.deepEqual(balances, this.#balances);
     assert.equal((await this.#readTotals()).deposits, this.transferCount);
     const { acknowledged, unknown } = this.#unkeyed;
