@@ -41,7 +41,7 @@ function migrateEventType(
   const newType = newName.startsWith(prefix) ? newName.slice(prefix.length) : type;
   if ((isMapped || newType !== type) && handlesEvent(next, newType)) return newType;
 
-  // Outlines from earlier releases don't list their events, so assume that the event mattered.
+  // If a stored outline doesn't list its events, assume that the event mattered.
   const wasHandled = old.events === undefined || handlesEvent(old, type);
   if (isHandled || !wasHandled) return type;
   const added = (next.events ?? []).filter((eventType) => !old.events?.includes(eventType));

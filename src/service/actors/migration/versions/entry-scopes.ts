@@ -48,8 +48,8 @@ export function findEntryScope(name: string, version: ParsedVersion, all: Parsed
     entries.some(([key, target]) => {
       const { element: old, siblings: olds = [] } = resolveName(other.outline, key) ?? {};
       if (!old) return false;
-      // Earlier releases blocked an actor whose timer lost a branch, and an entry can be meant for
-      // only those actors. So a dropped branch doesn't count as a match here.
+      // A stored entry can be meant only for the actors whose timer lost a branch, so a dropped
+      // branch doesn't count as a match here.
       const { next } = pairElements(kind as ElementKind, olds, news, false).get(old) ?? {};
       const hasMoved = old.name ? next?.name !== old.name : next !== news[olds.indexOf(old)];
       return !next || hasMoved || (other === previous && target === null && !isCopy(old, next));

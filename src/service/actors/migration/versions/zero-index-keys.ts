@@ -4,8 +4,8 @@ import { hasNamedElement, resolveName } from '../outline/names.ts';
 import type { ParsedVersion } from './entry-scopes.ts';
 
 /**
- * Returns a version's new entries with the real indexes in their keys. Earlier releases named
- * every inline machine without an ID `invoke.0`. A key that can mean several machines stays as it is.
+ * Returns a version's new entries with the real indexes in their keys. A key can use `invoke.0`
+ * for any inline machine without an ID. A key that can mean several machines stays as it is.
  *
  * @param olds the outlines that the keys can describe, likeliest first
  */
