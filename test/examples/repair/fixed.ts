@@ -1,4 +1,4 @@
-import type { Migrate } from 'maelstate/client';
+import type { MigrationSteps } from 'maelstate/client';
 import { fromPromise, setup } from 'xstate';
 
 export const strictErrors = true;
@@ -30,9 +30,10 @@ export default setup({
   },
 });
 
-export const migrate: Migrate = ({ version, context, children }) => {
-  if (version !== '1') return undefined;
-  const receipts = children!.filter(({ src }) => src === 'sendReceipt');
-  const input = { to: context.customer.email };
-  return { children: receipts.map((child) => ({ ...child, input })) };
+export const migrate: MigrationSteps = {
+  2: ({ context, children }) => {
+    const receipts = children!.filter(({ src }) => src === 'sendReceipt');
+    const input = { to: context.customer.email };
+    return { children: receipts.map((child) => ({ ...child, input })) };
+  },
 };

@@ -1,4 +1,4 @@
-import type { Migrate } from 'maelstate/client';
+import type { MigrationSteps } from 'maelstate/client';
 import { setup } from 'xstate';
 
 /** The next version. It renames the `paying` state to `charging` and adds the `send` event. */
@@ -6,9 +6,11 @@ export default setup({
   types: { events: {} as { type: 'checkout' } | { type: 'send' } },
 }).createMachine({
   id: 'order',
+  version: '2',
   initial: 'cart',
   states: { cart: { on: { checkout: 'charging' } }, charging: { on: { send: 'sent' } }, sent: {} },
 });
 
-export const migrate: Migrate = ({ value }) =>
-  value === 'paying' ? { renamed: 'charging' } : undefined;
+export const migrate: MigrationSteps = {
+  2: ({ value }) => (value === 'paying' ? { renamed: 'charging' } : undefined),
+};

@@ -14,7 +14,17 @@ import { type ElementKind, isCopy, pairElements } from '../outline/pair-elements
  * version 2 into the second timer. The timers of version 2 match without entries, and the timers of
  * version 1 don't, so rule 1 below limits the scope of both entries to version 1.
  *
- * "Late entries" in docs/reference/migration.md lists all cases.
+ * The first matching case determines the scope:
+ *
+ *   Rule  Case                                                  The entry applies to
+ *   1     The deployment moves or removes the element, or       The previous version, and the
+ *         edits it and maps it to `null`                        versions of the next case
+ *   1     An earlier version's element moved or has no match    Actors that such a version last wrote
+ *   2     The state's new entries are all `null`, or exchange   All existing actors
+ *         lookalikes
+ *   2     The machine's second version                          All existing actors
+ *   3     Otherwise                                             Versions in which the state had
+ *                                                               other elements
  */
 
 /** A registered machine version. `added` has the entries of `renamed` that are new in it. */
