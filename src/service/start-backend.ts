@@ -2,6 +2,7 @@ import type { NodeDefinition } from '../node/api/define-node.ts';
 import type { Log } from '../node/api/log.ts';
 import { getNodeDirectory } from '../node/storage/files.ts';
 import type { ConfiguredNode } from '../node/runtime/options/command-line.ts';
+import { getConfiguredSeed } from '../node/runtime/process-environment.ts';
 import { UsageError } from '../node/wire/usage-error.ts';
 import type { EndpointId } from '../node/wire/message.ts';
 import type { ActorProgram } from './actors/actor-storage.ts';
@@ -59,6 +60,11 @@ export async function startBackend(
   }
   const unused = POSTGRES_OPTION_NAMES.find((name) => options[name] !== undefined);
   if (unused) throw new UsageError(`${formatOption(unused)} requires ${formatOption('postgres')}`);
+  if (definition.strictData && getConfiguredSeed() !== undefined) {
+    throw new UsageError(
+      'strictData: With MAELSTATE_SEED, a restarted node can skip acknowledged writes. Unset the variable.',
+    );
+  }
   if (restore !== undefined) {
     if (!dataDir) {
       const text = `${formatOption('restore')} requires ${formatOption('dataDir')}, the directory to restore the data into`;

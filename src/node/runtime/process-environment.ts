@@ -23,8 +23,11 @@ export function wallClock(): number {
  * an integer.
  */
 export function generateNodeSeed(): number {
-  const configuredSeed = Number(process.env[SEED_VARIABLE] || Number.NaN);
-  return Number.isInteger(configuredSeed)
-    ? configuredSeed | 0
-    : Math.floor(Math.random() * 2 ** 32) | 0;
+  return (getConfiguredSeed() ?? Math.floor(Math.random() * 2 ** 32)) | 0;
+}
+
+/** Returns the value of `MAELSTATE_SEED`, if it is an integer. */
+export function getConfiguredSeed(): number | undefined {
+  const seed = Number(process.env[SEED_VARIABLE] || Number.NaN);
+  return Number.isInteger(seed) ? seed : undefined;
 }
