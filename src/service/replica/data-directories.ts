@@ -13,6 +13,7 @@ export interface StoredService {
   isAnonymous?: boolean;
   /** The machine's event types or the service's request types, sorted. */
   inputTypes?: readonly string[];
+  strictData?: boolean | undefined;
 }
 
 const MAX_HEADER_BYTES = 4096;
@@ -23,7 +24,8 @@ const MAX_HEADER_BYTES = 4096;
  *
  * @returns the directories by key
  * @throws UsageError if a service would start empty although its data exists under another key,
- *   or if the data in `dataDir` itself matches services with different events or requests
+ *   or if the data in `dataDir` itself matches services with different events or requests, or
+ *   several services of which one sets `strictData`
  */
 export function assignDataDirectories(
   services: ReadonlyMap<string, StoredService>,
@@ -43,9 +45,11 @@ export function assignDataDirectories(
       `Move that directory to ${getNodeDirectory(join(dataDir, 'KEY'), nodeId)}, where KEY is the service that wrote it.`;
     const interfaces = new Set(rootKeys.map((key) => services.get(key)?.inputTypes?.join()));
     if (interfaces.size > 1) throw new UsageError(text);
+    if (rootKeys.some((key) => services.get(key)?.strictData))
+      throw new UsageError(`strictData: ${text}`);
     // Keys with the same interface work as one service, so all of them may have written to it.
     log(
-      `${text} Until then, these keys share all their data and run the code of "${rootKeys[0]}".`,
+      `${text} Until then, these keys share all their data and run the code of "${rootKeys[0]}". With strictData, this prevents startup.`,
       'warning',
     );
   }
