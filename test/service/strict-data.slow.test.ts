@@ -1,0 +1,268 @@
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, describe, expect, test } from '@jest/globals';
+import { request, Type } from 'maelstate';
+import { counter, defineReplicated } from 'maelstate/gossip';
+import { defineService, VersionedMap } from 'maelstate/raft';
+import { serve } from 'maelstate/service';
+import pg from 'pg';
+import { assign, createMachine, setup } from 'xstate';
+import { z } from 'zod';
+import { describeOnPostgres } from '../support/postgres/describe-on-postgres.ts';
+import { usePostgres } from '../support/postgres/postgres-fixture.ts';
+import { waitUntil } from '../support/wait-until.ts';
+
+/** Starts a service on the test's data directory, after closing the previous one. */
+type Deploy = (source: object, options?: object) => Promise<any>;
+
+interface Refusal {
+  trigger: string;
+  /** Returns the outcome of the trigger, and then the data that a restarted service has. */
+  run(option: object, deploy: Deploy): Promise<unknown[]>;
+  off: unknown[];
+  on: unknown[];
+  /** Set if the program runs without a warning when the option is off. */
+  isSilent?: true;
+}
+
+const refused = (text: string) => expect.stringContaining(text);
+const getOutcome = (run: () => unknown) =>
+  (async () => run())().then(
+    () => 'ok',
+    (error) => error.message,
+  );
+
+const tally = createMachine({
+  id: 'tally',
+  context: { count: 0 },
+  on: { add: { actions: assign({ count: ({ context }) => context.count + 1 }) } },
+});
+const getCount = async (service: any) => (await service.get('a')).context.count;
+
+/** Defines a service whose `put` converts a time and appends it, and whose `get` counts the valid times. */
+function defineTimes(
+  options: object,
+  convert = (at: any) => at,
+  parts: any = { at: Type.Number() },
+) {
+  return defineService({
+    requests: { put: request(parts), get: request({}, { count: Type.Number() }) },
+    initial: { times: [] as any[] },
+    isRead: ({ type }) => type === 'get',
+    apply: {
+      put: (state, { at }: any) => ({
+        state: { ...state, times: [...state.times, convert(at)] },
+        reply: {},
+      }),
+      get: (state) => ({ state, reply: { count: state.times.filter((at) => +at === 5).length } }),
+    },
+    ...options,
+  });
+}
+
+/** Stores one write, tries another deployment, and returns to the first. */
+async function tryDefinition(deploy: Deploy, define: () => object) {
+  await (await deploy(defineTimes({}))).put({ at: 5 });
+  let service: any;
+  const outcome = await getOutcome(async () => (service = await deploy(define())));
+  service ??= await deploy(defineTimes({}));
+  return [outcome, (await service.get()).count];
+}
+
+async function tryModule(deploy: Deploy, source: object) {
+  await (await deploy(tally)).send('a', { type: 'add' });
+  return [await getOutcome(() => deploy(source)), await getCount(await deploy(tally))];
+}
+
+const refusals: Refusal[] = [
+  {
+    trigger: 'a gap in previous',
+    run: (option, deploy) =>
+      tryDefinition(deploy, () =>
+        defineTimes({ ...option, version: 3, previous: defineTimes({}) }),
+      ),
+    off: ['ok', 1],
+    on: [refused('skips version 2'), 1],
+    isSilent: true,
+  },
+  {
+    trigger: 'a lossy initial state',
+    run: (option, deploy) =>
+      tryDefinition(deploy, () =>
+        defineTimes({ ...option, initial: { times: [], shop: { items: VersionedMap.of() } } }),
+      ),
+    off: ['ok', 1],
+    on: [refused('VersionedMap at state.shop.items'), 1],
+  },
+  {
+    trigger: 'MAELSTATE_SEED',
+    run(option, deploy) {
+      process.env['MAELSTATE_SEED'] = '1';
+      return tryDefinition(deploy, () => defineTimes(option));
+    },
+    off: ['ok', 1],
+    on: [refused('MAELSTATE_SEED'), 1],
+    isSilent: true,
+  },
+  {
+    trigger: 'a migrate function',
+    run: (option, deploy) => tryModule(deploy, { ...option, default: tally, migrate: () => ({}) }),
+    off: ['ok', 1],
+    on: [refused('Export steps'), 1],
+    isSilent: true,
+  },
+  {
+    trigger: 'a malformed export',
+    run: (option, deploy) => tryModule(deploy, { ...option, default: tally, redact: 'card' }),
+    off: ['ok', 1],
+    on: [refused('is not an array'), 1],
+  },
+  {
+    trigger: 'two keys that share a directory',
+    run: (option, deploy) => tryModule(deploy, { a: tally, b: { ...option, default: tally } }),
+    off: ['ok', 1],
+    on: [refused('could belong to "a" or "b"'), 1],
+  },
+  {
+    trigger: 'a schema that outputs a Date',
+    async run(option, deploy) {
+      const times = defineTimes(option, (at) => at.getTime(), z.object({ at: z.coerce.date() }));
+      const outcome = await getOutcome(async () => (await deploy(times)).put({ at: 5 }));
+      return [outcome, (await (await deploy(times)).get()).count];
+    },
+    off: ['ok', 0],
+    on: [refused("isn't JSON (Date)"), 0],
+  },
+  {
+    trigger: 'an async gossip handler',
+    async run(option, deploy) {
+      const likes = defineReplicated({
+        ...option,
+        requests: { like: request({}), get: request({}, { count: Type.Number() }) },
+        value: counter,
+        answer: {
+          like: (async () => ({ change: 1, reply: {} })) as never,
+          get: (count) => ({ reply: { count } }),
+        },
+      });
+      const outcome = await getOutcome(async () => (await deploy(likes)).like());
+      return [outcome, (await (await deploy(likes)).get()).count];
+    },
+    off: ['ok', 0],
+    on: [refused('like'), 0],
+  },
+  {
+    trigger: 'a state that gains a Date',
+    async run(option, deploy) {
+      const limits = { keptEntries: 3, maxState: 0.005 };
+      const times = defineTimes(option, (at) => new Date(at));
+      const service = await deploy(times, limits);
+      const outcomes = [];
+      while (outcomes.length < 80) outcomes.push(await getOutcome(() => service.put({ at: 5 })));
+      const { count } = await (await deploy(times, limits)).get();
+      const isComplete = count === outcomes.filter((outcome) => outcome === 'ok').length;
+      return [outcomes[10], outcomes.at(-1), isComplete ? 'all writes' : 'lost writes'];
+    },
+    off: ['ok', 'ok', 'lost writes'],
+    on: ['ok', refused('The log is full'), 'all writes'],
+  },
+  {
+    trigger: 'a request named backup',
+    async run(option, deploy) {
+      const apply = { backup: () => ({ state: 'secret', reply: {} }) };
+      const notes = await deploy(
+        defineService({ ...option, requests: { backup: request({}) }, initial: '', apply }),
+      );
+      await notes.backup();
+      const download = (authorize?: () => boolean) =>
+        notes.fetch(new Request('http://localhost/backup'), authorize);
+      return [(await download(() => true)).status, await (await download()).text()];
+    },
+    off: [200, expect.stringContaining('secret')],
+    on: [403, expect.stringContaining('secret')],
+  },
+  {
+    trigger: 'a test request',
+    async run(option, deploy) {
+      const service = await deploy({ ...option, default: tally });
+      const body = JSON.stringify({ id: 'a', hasJournal: true });
+      const response = await service.fetch(
+        new Request('http://localhost/start', { method: 'POST', body }),
+      );
+      const restarted = await deploy(tally);
+      return [(await response.json()).code, await getOutcome(() => restarted.get('a'))];
+    },
+    off: [undefined, 'ok'],
+    on: [10, refused('not found')],
+  },
+  ...[NaN, undefined].map((delay): Refusal => ({
+    trigger: `a delay of ${delay}`,
+    async run(option, deploy) {
+      const bill = setup({ delays: { wait: () => delay as number } }).createMachine({
+        id: 'bill',
+        initial: 'idle',
+        states: { idle: { on: { go: 'waiting' } }, waiting: { after: { wait: 'due' } }, due: {} },
+      });
+      const service = await deploy({ ...option, default: bill });
+      await service.start('a');
+      const outcome = await getOutcome(() => service.send('a', { type: 'go' }));
+      if (outcome === 'ok') await service.waitFor('a', 'due');
+      return [outcome, (await (await deploy(bill)).get('a')).value];
+    },
+    off: ['ok', 'due'],
+    on: [refused('The delay of'), 'idle'],
+  })),
+];
+
+describe.each(refusals)('with $trigger', ({ run, off, on, isSilent }) => {
+  let service: any;
+  const logs: string[] = [];
+  const createDeploy = (): Deploy => {
+    const dataDir = mkdtempSync(join(tmpdir(), 'strict-'));
+    const log = (text: string) => logs.push(text);
+    return async (source, options) => {
+      await service?.close();
+      return (service = await serve(source as never, { dataDir, log, ...options }));
+    };
+  };
+  afterEach(async () => {
+    delete process.env['MAELSTATE_SEED'];
+    await service?.close();
+  });
+
+  test('a service without strictData continues, and its warning names the option', async () => {
+    expect(await run({}, createDeploy())).toEqual(off);
+    if (!isSilent) expect(logs.join('\n')).toContain('strictData');
+  });
+
+  test('strictData refuses, and nothing acknowledged is lost', async () => {
+    expect(await run({ strictData: true }, createDeploy())).toEqual(on);
+  });
+});
+
+describeOnPostgres("with an open transaction on a pool's only connection", () => {
+  const postgres = usePostgres();
+
+  test.each([
+    { strictData: false, outcome: 'ok' },
+    { strictData: true, outcome: expect.not.stringMatching(/^ok$/) },
+  ])(
+    'an event is acknowledged and lost only without the option (strictData: $strictData)',
+    async ({ strictData, outcome }) => {
+      const pool = new pg.Pool({ connectionString: postgres.server.getUrl(), max: 1 });
+      postgres.onCleanup(() => pool.end());
+      const service = await postgres.start(
+        { strictData, default: tally },
+        { postgres: pool, totalTimeoutMs: 2000 },
+      );
+      await service.send('a', { type: 'add' });
+      await pool.query('BEGIN');
+      expect(await getOutcome(() => service.send('a', { type: 'add' }))).toEqual(outcome);
+      await waitUntil(() => postgres.logs.some((line) => line.includes('open transaction')));
+      await pool.query('ROLLBACK');
+      await service.close();
+      expect(await getCount(await postgres.start(tally))).toBe(1);
+    },
+  );
+});
