@@ -2,7 +2,7 @@ import { assign, fromPromise, setup } from 'xstate';
 
 const DAY = 24 * 3600 * 1000;
 
-export const strictErrors = true;
+export const strictData = true; // Reject mistakes that could lose or expose data.
 
 /** A monthly subscription. A failed charge is retried with exponential backoff. */
 export default setup({

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
-import earlier from './versions/earlier.ts';
+import * as earlier from './versions/earlier.ts';
 import * as next from './versions/order.ts';
 
 test('migrates an order with a pending payment to the next machine version', async () => {

@@ -1,7 +1,7 @@
 import type { MigrationSteps } from 'maelstate/client';
 import { fromPromise, setup } from 'xstate';
 
-export const strictErrors = true;
+export const strictData = true; // Reject mistakes that could lose or expose data.
 
 export default setup({
   types: {
