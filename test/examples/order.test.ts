@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
-import order from './order.ts';
+import * as order from './order.ts';
 
 test('an order keeps its items across a restart and gets paid', async () => {
   const orders = startActors(order);
