@@ -6,7 +6,9 @@ const RANGE_BITS = 49n;
 /**
  * Returns a random number from which a process can count without reusing the numbers of its node's
  * other processes. An incarnation can't ensure that, because a clock can go back and a disk can be
- * lost.
+ * lost. A Raft process accepts only entries and read confirmations with its own numbers. Two
+ * processes that each use a billion numbers overlap with a probability of 1 in 280,000, which
+ * matters only if they also share an incarnation.
  *
  * The number depends on the start time too, because `MAELSTATE_SEED` can fix the seed.
  */

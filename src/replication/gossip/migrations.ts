@@ -3,7 +3,7 @@ import type { ReplicatedLog, EntryRange } from './crdts/replicated-log.ts';
 
 /**
  * Returns the migrations that upgrade a gossip node's stored data, one for each format change. See
- * `docs/reference/storage-formats.md` for the formats.
+ * `test/compatibility/format-history.md` for the formats.
  */
 export function createGossipMigrations(emptyLog: ReplicatedLog): Migration[] {
   return [(kept) => migrateFromFormat1(kept, emptyLog)];
