@@ -233,7 +233,7 @@ describe.each(refusals)('with $trigger', ({ run, off, on, isSilent }) => {
 
   test('a service without strictData continues, and its warning names the option', async () => {
     expect(await run({}, createDeploy())).toEqual(off);
-    if (!isSilent) expect(logs.join('\n')).toContain('strictData');
+    expect(logs.some((line) => line.includes('strictData'))).toBe(!isSilent);
   });
 
   test('strictData refuses, and nothing acknowledged is lost', async () => {
@@ -245,8 +245,8 @@ describeOnPostgres("with an open transaction on a pool's only connection", () =>
   const postgres = usePostgres();
 
   test.each([
-    { strictData: false, outcome: 'ok' },
-    { strictData: true, outcome: expect.not.stringMatching(/^ok$/) },
+    { strictData: false, outcome: /^ok$/ },
+    { strictData: true, outcome: /^(?!ok$)/ },
   ])(
     'an event is acknowledged and lost only without the option (strictData: $strictData)',
     async ({ strictData, outcome }) => {
@@ -258,7 +258,7 @@ describeOnPostgres("with an open transaction on a pool's only connection", () =>
       );
       await service.send('a', { type: 'add' });
       await pool.query('BEGIN');
-      expect(await getOutcome(() => service.send('a', { type: 'add' }))).toEqual(outcome);
+      expect(await getOutcome(() => service.send('a', { type: 'add' }))).toMatch(outcome);
       await waitUntil(() => postgres.logs.some((line) => line.includes('open transaction')));
       await pool.query('ROLLBACK');
       await service.close();

@@ -1,6 +1,9 @@
+import { inspect } from 'node:util';
 import { describe, expect, test } from '@jest/globals';
 import { List, VersionedMap } from 'maelstate/raft';
 import { defineStore, startStore } from '../../../support/raft/single-node.ts';
+
+const show = (value: unknown) => inspect(value, { depth: null });
 
 class Money {
   cents = 900;
@@ -53,8 +56,7 @@ describe.each(Object.entries(places))('with strictData and a value in %s', (_, [
       expect(control.hasSnapshot).toBe(true);
       const { restored, hasSnapshot } = run(create, true);
       expect(restored).toStrictEqual(create());
-      if (hasSnapshot) expect(control.restored).toStrictEqual(create());
-      else expect(control.restored).not.toStrictEqual(create());
+      expect(hasSnapshot).toBe(show(control.restored) === show(create()));
     },
   );
 });

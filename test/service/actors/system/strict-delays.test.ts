@@ -39,7 +39,7 @@ describe.each([NaN, undefined])('with strictData and a delay of %s', (delay) => 
 
   test('an actor is not created if its initial state has the timer', async () => {
     const bills = startActors(createBill(timer, 'waiting'), { strictData: true });
-    await expect(bills.start('a')).rejects.toThrow();
+    await expect(bills.start('a')).rejects.toThrow('The delay of');
     await expect(bills.get('a')).rejects.toMatchObject({ code: 20 });
   });
 });
