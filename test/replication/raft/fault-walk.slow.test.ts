@@ -18,6 +18,7 @@ import {
   type RaftStep,
 } from '../../../src/replication/raft/steps/step.ts';
 import { defaultTunables } from '../../../src/replication/raft/tunables.ts';
+import { addRunningMembers } from '../../../src/service/nats/check-bootstrap.ts';
 import { override } from '../../support/override.ts';
 import { faultNames } from '../../support/raft/walk/fault-mix.ts';
 import { type Build, runFaultWalk, type WalkResult } from '../../support/raft/walk/fault-walk.ts';
@@ -36,6 +37,7 @@ type Action = (step: RaftStep, event: any) => void;
 const createBuild = (changes: Record<string, Action> = {}): Build => ({
   raft,
   createActor,
+  addRunningMembers,
   createMachine: ({ service }, tunables) => {
     const step = createStepActionFactory({
       service,
@@ -58,7 +60,7 @@ const bugs: [bug: string, violation: string, seed: number, changes: Record<strin
   [
     'numbers the commands of every process from 1',
     'wrong reply',
-    16,
+    26,
     {
       broadcastHello: (step) => {
         const fromOne = { commands: NumberedQueue.empty, nextCommand: 1, nextUnforwarded: 1 };
@@ -76,7 +78,7 @@ const bugs: [bug: string, violation: string, seed: number, changes: Record<strin
   [
     'serves reads without confirming its leadership',
     'stale read',
-    5,
+    6,
     {
       handleClientRequest: (step, event) => {
         handleClientRequest(step, event);
@@ -90,7 +92,7 @@ const bugs: [bug: string, violation: string, seed: number, changes: Record<strin
   [
     'votes for a candidate with an outdated log',
     'lost write',
-    2,
+    17,
     {
       handleRequestVote: (step, event) =>
         handleRequestVote(step, { ...event, body: { ...event.body, lastLogTerm: Infinity } }),
@@ -99,7 +101,7 @@ const bugs: [bug: string, violation: string, seed: number, changes: Record<strin
   [
     'appends commands from before a migration',
     'divergent read',
-    11,
+    13,
     { handleForward: ignoreField(handleForward, 'version') },
   ],
   ['drops forwarded requests', 'no progress', 1, { handleForward: () => {} }],

@@ -10,16 +10,21 @@ const faultShares = {
   'clock jump': 0.7,
   'repeated clock': 0.7,
   partition: 0.7,
+  'failed link': 0.7,
   pause: 0.7,
   'message loss': 0.7,
   delay: 0.7,
   'old messages': 0.7,
   membership: 0.7,
   'bare majority': 0.7,
+  'lasting outage': 0.7,
   upgrade: 0.4,
+  'missed migration': 0.7,
+  'slow snapshots': 0.25,
   erasure: 0.4,
   'high index': 0.2,
-  growth: 0.12,
+  growth: 0.2,
+  'erased founders': 0.8,
 };
 
 export type FaultName = keyof typeof faultShares;

@@ -1,13 +1,20 @@
 import type * as Raft from 'maelstate/raft';
 import { Random } from '../../../../src/harness/cluster/time/random.ts';
 import type { RaftTunables } from '../../../../src/replication/raft/tunables.ts';
-import { checkBareMajority, checkProgress, checkRecovery, checkRejoins } from './checks.ts';
+import {
+  checkBareMajority,
+  checkLastingOutage,
+  checkProgress,
+  checkRecovery,
+  checkRejoins,
+} from './checks.ts';
 import { FaultMix, type FaultName } from './fault-mix.ts';
 import { injectRandomFault } from './faults.ts';
+import { grow, startSpareNode } from './founders.ts';
 import { createListBackup, defineListReleases } from './list-service.ts';
-import { findLeader, getMembers } from './members.ts';
-import { WalkCluster } from './walk-cluster.ts';
-import { type Disk, emptyDisk, type Program, type WalkNode } from './walk-node.ts';
+import { getMembers } from './members.ts';
+import { type PickProgram, WalkCluster } from './walk-cluster.ts';
+import { type Disk, emptyDisk, type Program } from './walk-node.ts';
 
 const STEP_COUNT = 24;
 
@@ -15,6 +22,7 @@ const STEP_COUNT = 24;
 export interface Build {
   raft: typeof Raft;
   createActor: Program['createActor'];
+  addRunningMembers: Program['addRunningMembers'];
   createMachine(service: Program['service'], tunables: Partial<RaftTunables>): Program['machine'];
 }
 
@@ -28,7 +36,7 @@ export interface WalkResult {
 
 /**
  * Runs a cluster under a random mix of faults, heals it, and checks what its clients saw. Each
- * process runs a random one of `builds`.
+ * process runs a random one of `builds`, with or without `strictData`.
  *
  * A walk has no faults during bootstrap, no node with two live processes, no old image of a
  * leader's disk, and no real file store.
@@ -40,8 +48,8 @@ export function runFaultWalk(
 ): WalkResult {
   const random = Random.fromSeed(seed);
   const faults = new FaultMix(random, without);
-  const programs = createPrograms(random, faults, builds);
-  const cluster = new WalkCluster(random, faults, programs, pickDisk(random, faults));
+  const pickProgram = createProgramPicker(random, faults, builds);
+  const cluster = new WalkCluster(random, faults, pickProgram, pickDisk(random, faults));
   const { violations, history, trace } = cluster;
   try {
     walk(cluster);
@@ -56,12 +64,14 @@ function walk(cluster: WalkCluster): void {
   const { nodes, faults, random } = cluster;
   for (const node of nodes) cluster.restart(node);
   checkRecovery(cluster);
+  if (faults.allows('slow snapshots')) enlargeSnapshots(cluster);
   if (faults.happens('growth')) grow(cluster);
   else if (faults.allows('membership')) startSpareNode(cluster);
 
   for (let step = 0; step < STEP_COUNT; step++) {
     injectRandomFault(cluster);
     cluster.runLoad(random.pick([20, 100, 300, 600]));
+    checkLastingOutage(cluster);
   }
 
   cluster.heal();
@@ -72,40 +82,38 @@ function walk(cluster: WalkCluster): void {
   for (const node of getMembers(nodes)) checkProgress(cluster, [node]);
 }
 
-function startSpareNode(cluster: WalkCluster): WalkNode {
-  const node = cluster.addNode(cluster.nodes[0]!.disk && emptyDisk);
-  cluster.restart(node);
-  return node;
+/** Creates client sessions, which every later snapshot includes. */
+function enlargeSnapshots(cluster: WalkCluster): void {
+  for (let count = 0; count < 10; count++)
+    cluster.ask(cluster.pickNode(), { type: 'append', first_incomplete: 1 });
 }
 
-/** Adds three members and removes a founder, which leaves the founders in the minority. */
-function grow(cluster: WalkCluster): void {
-  const { nodes, random } = cluster;
-  const founders = nodes.map(({ id }) => id);
-  for (const node of nodes) node.outdatedNodeIds = founders;
-  const change = (verb: string, id: string) => {
-    cluster.note(`${verb} ${id}`);
-    cluster.ask(findLeader(nodes)!, { type: `members.${verb}`, node: id });
-    cluster.runIdle(20);
-    checkRecovery(cluster);
-  };
-  for (let count = 0; count < 3; count++) change('add', startSpareNode(cluster).id);
-  change('remove', random.pick(founders));
-}
-
-function createPrograms(random: Random, faults: FaultMix, builds: readonly Build[]): Program[][] {
+function createProgramPicker(
+  random: Random,
+  faults: FaultMix,
+  builds: readonly Build[],
+): PickProgram {
   const tunables = {
     maxEntriesPerMessage: random.pick([2, 5, 20, 500]),
     keptEntries: random.pick([3, 20, 10_000, 10_000]),
     messageLength: random.pick([1000, 100_000]),
     comparedEntries: random.pick([20, 1000]),
+    // Each chunk takes a round trip, so a snapshot takes several election timeouts.
+    ...(faults.happens('slow snapshots') && { keptEntries: 3, messageLength: 16 }),
   };
   const erases = faults.happens('erasure');
-  return builds.map(({ raft, createActor, createMachine }) =>
-    defineListReleases(raft, erases, builds.length === 1)
-      .slice(0, faults.allows('upgrade') ? undefined : 1) // A machine is expensive to create.
-      .map((service) => ({ createActor, service, machine: createMachine(service, tunables) })),
-  );
+  const programs = new Map<string, Program>(); // A machine is expensive to create.
+  return (release) => {
+    const index = random.index(builds.length);
+    const strictData = random.pick([false, true]);
+    const label = `build ${index}, release ${release}, strictData ${strictData}`;
+    if (!programs.has(label)) {
+      const { raft, createMachine, ...build } = builds[index]!;
+      const service = defineListReleases(raft, erases, builds.length === 1, strictData)[release]!;
+      programs.set(label, { ...build, label, service, machine: createMachine(service, tunables) });
+    }
+    return programs.get(label)!;
+  };
 }
 
 function pickDisk(random: Random, faults: FaultMix): Disk | undefined {

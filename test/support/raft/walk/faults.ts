@@ -1,16 +1,18 @@
-import { checkBareMajority, checkRecovery } from './checks.ts';
+import { checkBareMajority, checkFailedLink, checkRecovery } from './checks.ts';
 import type { FaultName } from './fault-mix.ts';
-import { Release } from './list-service.ts';
+import { eraseFounders } from './founders.ts';
 import {
   canLoseData,
+  canLoseMinority,
   canLoseTwoDisks,
   findLeader,
   getMembers,
   isStable,
   isVoter,
 } from './members.ts';
+import { upgrade } from './upgrades.ts';
 import type { WalkCluster } from './walk-cluster.ts';
-import { COMPACTION_MS, emptyDisk, type WalkNode } from './walk-node.ts';
+import type { WalkNode } from './walk-node.ts';
 
 const MAX_OUTAGE_MS = 2000;
 
@@ -24,11 +26,15 @@ const steps: [FaultName, Injector][] = [
   ['power loss', crashAll],
   ['data loss', loseData],
   ['data loss', loseMinorityData],
+  ['data loss', disturbRejoin],
+  ['growth', eraseFounders],
   ['old image', restoreImage],
   ['clock jump', (cluster, node) => cluster.jumpClock(node)],
   ['partition', oftenOnLeader(partition)],
   ['partition', deposeLeader],
   ['partition', electWhileBehind],
+  ['failed link', oftenOnLeader(failLink)],
+  ['failed link', checkFailedLink],
   ['pause', oftenOnLeader(pause)],
   ['old messages', resendOldMessages],
   ['membership', changeMembership],
@@ -64,7 +70,7 @@ function crashAll(cluster: WalkCluster, node: WalkNode): void {
 /** Returns whether the node was restarted without its data. */
 function loseData(cluster: WalkCluster, node: WalkNode): boolean {
   if (!canLoseData(cluster.nodes, node) || !cluster.faults.happens('data loss')) return false;
-  restartEmpty(cluster, node);
+  cluster.restartEmpty(node);
   return true;
 }
 
@@ -76,13 +82,15 @@ function loseMinorityData(cluster: WalkCluster, node: WalkNode): void {
   const members = getMembers(nodes);
   for (const member of members.slice(2)) cluster.cut(member, MAX_OUTAGE_MS);
   cluster.runIdle(40); // A message in flight would tell an empty node about the cluster.
-  for (const member of members.slice(0, 2)) restartEmpty(cluster, member);
+  for (const member of members.slice(0, 2)) cluster.restartEmpty(member);
 }
 
-function restartEmpty(cluster: WalkCluster, node: WalkNode): void {
-  cluster.note(`erase ${node.id}`);
-  node.disk &&= emptyDisk;
-  cluster.restart(node);
+/** Erases a node, and checks progress under a second fault as soon as its rejoin is committed. */
+function disturbRejoin(cluster: WalkCluster, node: WalkNode): void {
+  if (!loseData(cluster, node)) return;
+  cluster.heal();
+  cluster.runUntil(() => canLoseMinority(cluster.nodes));
+  cluster.random.pick([checkBareMajority, checkFailedLink])(cluster, node);
 }
 
 /** Only reachable peers can detect an old image of a disk, and not always that of a leader. */
@@ -101,6 +109,12 @@ function restoreImage(cluster: WalkCluster, node: WalkNode): void {
 
 function partition(cluster: WalkCluster, node: WalkNode): void {
   if (cluster.faults.happens('partition')) cluster.cut(node, cluster.random.index(MAX_OUTAGE_MS));
+}
+
+function failLink(cluster: WalkCluster, node: WalkNode): void {
+  const { nodes, faults, random } = cluster;
+  const peer = random.pick(nodes.filter((other) => other !== node));
+  if (faults.happens('failed link')) cluster.failLink([node, peer], random.index(MAX_OUTAGE_MS));
 }
 
 function pause(cluster: WalkCluster, node: WalkNode): void {
@@ -164,25 +178,4 @@ function changeMembership(cluster: WalkCluster, node: WalkNode): void {
   if (cluster.chance(0.5)) return;
   cluster.runLoad(300);
   checkBareMajority(cluster);
-}
-
-/** Rolls out the migration, or the release without it once every member has migrated. */
-function upgrade(cluster: WalkCluster): void {
-  const { nodes, faults, random } = cluster;
-  const hasMigrated = ({ state }: WalkNode) => state.applied.versions.service === 2;
-  const dropsPrevious = isStable(nodes) && getMembers(nodes).every(hasMigrated);
-  const release = dropsPrevious ? Release.withoutPrevious : Release.migrating;
-  if (dropsPrevious) {
-    cluster.heal();
-    cluster.runLoad(2 * COMPACTION_MS);
-  }
-  for (const node of nodes.filter((other) => other.release < release)) {
-    const losesData = !node.disk || (dropsPrevious && !hasMigrated(node));
-    if ((losesData && !canLoseData(nodes, node)) || !faults.happens('upgrade')) return;
-    node.release = release;
-    if (dropsPrevious) node.images = [];
-    if (losesData) restartEmpty(cluster, node);
-    else cluster.restart(node);
-    cluster.runLoad(random.pick([100, 300, 600]));
-  }
 }

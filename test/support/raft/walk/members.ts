@@ -21,7 +21,7 @@ export function getMembers(nodes: Nodes): WalkNode[] {
 export function isVoter(nodes: Nodes, { id, state }: WalkNode): boolean {
   const { epoch, status } = state.persistent.membership;
   const applied = findLeader(nodes)?.state.applied;
-  if (!applied?.members?.includes(id)) return false;
+  if (!applied?.members?.includes(id) || state.persistent.log.last === 0) return false;
   return status === 'member' && (applied.epochs[id] ?? epoch) === epoch;
 }
 
@@ -41,8 +41,16 @@ export function isStable(nodes: Nodes): boolean {
   return getMembers(nodes).every(isReady) && hasFixedMembers(nodes);
 }
 
+/** Returns whether a founder could bootstrap a second cluster together with another empty founder. */
+function mayBootstrap({ outdatedNodeIds, state: { persistent, disk } }: WalkNode): boolean {
+  const isLearner = persistent.membership.status === 'learner' && disk.synced === disk.appended;
+  return outdatedNodeIds !== undefined && persistent.log.last === 0 && !isLearner;
+}
+
 /** One member at a time can be without its data, and not while the members change. */
 export function canLoseData(nodes: Nodes, node: WalkNode): boolean {
+  if (node.outdatedNodeIds && nodes.some((other) => other !== node && mayBootstrap(other)))
+    return false;
   const others = getMembers(nodes).filter((member) => member !== node);
   return (
     others.length > 1 && others.every((other) => isVoter(nodes, other)) && hasFixedMembers(nodes)

@@ -3,7 +3,7 @@ import type { Random } from '../../../../src/harness/cluster/time/random.ts';
 import type { FaultMix, FaultName } from './fault-mix.ts';
 import { ListHistory, type Operation } from './list-history.ts';
 import { Release } from './list-service.ts';
-import { type Disk, type Program, WalkNode } from './walk-node.ts';
+import { type Disk, emptyDisk, type Program, WalkNode } from './walk-node.ts';
 
 const START_TIME = Date.UTC(2027, 0);
 const TICK_MS = 20;
@@ -12,6 +12,9 @@ const MAX_DELAY_MS = 1500;
 
 /** How long a cluster can take to recover. */
 export const RECOVERY_MS = 15_000;
+
+/** Returns a random program that runs a `Release`. */
+export type PickProgram = (release: number) => Program;
 
 /** Nodes, their network, and their clients, in simulated time. */
 export class WalkCluster {
@@ -24,18 +27,18 @@ export class WalkCluster {
   now = START_TIME;
   /** Whether the network and the disks are reliable. */
   isCalm = true;
-  /** The programs of each build, by `Release`. */
-  readonly #programs: Program[][];
+  readonly #pickProgram: PickProgram;
   readonly #victim: WalkNode;
   /** The last message of each link, type, term, epoch, and incarnation. */
   readonly #oldMessages = new Map<string, Message>();
   readonly #inFlight: { dueAt: number; message: Message }[] = [];
+  #failedLink: { ids: string[]; until: number } | undefined;
   #retriedAppend: Operation | undefined;
 
-  constructor(random: Random, faults: FaultMix, programs: Program[][], disk: Disk | undefined) {
+  constructor(random: Random, faults: FaultMix, pickProgram: PickProgram, disk: Disk | undefined) {
     this.random = random;
     this.faults = faults;
-    this.#programs = programs;
+    this.#pickProgram = pickProgram;
     const size = !faults.allows('growth') && this.chance(0.12) ? 5 : 3;
     while (this.nodes.length < size) this.addNode(disk);
     this.#victim = random.pick(this.nodes);
@@ -68,17 +71,28 @@ export class WalkCluster {
     this.trace.push(`${this.now - START_TIME} ${text}`);
   }
 
-  /** Kills a node's process, if it has one, and starts another on a random build. */
-  restart(node: WalkNode): void {
+  /**
+   * Kills a node's process, if it has one, and starts another with a random program.
+   *
+   * @param reporters The nodes whose status the process gets before it starts, as it does on NATS.
+   */
+  restart(node: WalkNode, reporters: readonly WalkNode[] = []): void {
     const { random, faults } = this;
     if (faults.happens('clock jump')) this.jumpClock(node);
     if (node.startTimes.length > 0 && faults.happens('repeated clock', 0.4))
       node.skewMs = random.pick(node.startTimes) - this.now;
-    const build = Math.floor(random.below(this.#programs.length));
-    this.note(`start ${node.id}: build ${build}, release ${node.release}, skew ${node.skewMs}`);
+    const program = this.#pickProgram(node.release);
+    this.note(`start ${node.id}: ${program.label}, skew ${node.skewMs}`);
     const ids = node.outdatedNodeIds ?? this.nodes.map(({ id }) => id);
-    node.start(this.#programs[build]![node.release]!, ids, seeded(random.index(2 ** 31)));
+    const statuses = reporters.map(({ status }) => status);
+    node.start(program, program.addRunningMembers(ids, statuses), seeded(random.index(2 ** 31)));
     this.#checkRunning(node);
+  }
+
+  restartEmpty(node: WalkNode, reporters?: readonly WalkNode[]): void {
+    this.note(`erase ${node.id}`);
+    node.disk &&= emptyDisk;
+    this.restart(node, reporters);
   }
 
   jumpClock(node: WalkNode): void {
@@ -88,6 +102,19 @@ export class WalkCluster {
   cut(node: WalkNode, ms: number): void {
     this.note(`cut off ${node.id} for ${ms} ms`);
     node.cutUntil = this.now + ms;
+  }
+
+  /** Drops the messages between two nodes, and repairs the link that failed before. */
+  failLink(ends: readonly WalkNode[], ms: number): void {
+    const ids = ends.map(({ id }) => id);
+    this.note(`fail the link ${ids.join('-')} for ${ms} ms`);
+    this.#failedLink = { ids, until: this.now + ms };
+  }
+
+  /** Makes a node unavailable until the cluster heals. */
+  takeDown(node: WalkNode): void {
+    this.cut(node, Infinity);
+    this.pause(node, Infinity);
   }
 
   pause(node: WalkNode, ms: number): void {
@@ -103,6 +130,7 @@ export class WalkCluster {
   heal(): void {
     this.note('heal');
     this.isCalm = true;
+    this.#failedLink = undefined;
     for (const node of this.nodes) node.pausedUntil = node.cutUntil = 0;
   }
 
@@ -178,6 +206,8 @@ export class WalkCluster {
       this.cut(this.#getNode(dest), 500);
     const isCut = (id: string) => this.#getNode(id).cutUntil > this.now;
     if (isCut(src) !== isCut(dest)) return;
+    const link = this.#failedLink;
+    if (link && link.until > this.now && link.ids.includes(src) && link.ids.includes(dest)) return;
     const { type, term, epoch, learnerEpoch, incarnation } = body;
     this.#oldMessages.set(
       [src, dest, type, term, epoch ?? learnerEpoch, incarnation].join(),

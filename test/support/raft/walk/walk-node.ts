@@ -15,6 +15,10 @@ export interface Program {
   createActor: typeof createActor;
   service: ServiceNode<any>;
   machine: AnyStateMachine;
+  /** Completes the `--nodes` of an empty node on NATS. */
+  addRunningMembers(nodeIds: string[], statuses: ServiceStatus[]): string[];
+  /** Identifies the program in a trace. */
+  label: string;
 }
 
 interface World {
