@@ -5,7 +5,7 @@ import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-h
 const MESSAGES = [0, 1, 2, 3, 4, 5];
 
 /** Starts an actor that sends each message with a promise, one at a time. */
-async function startMailing({ hasIds = true, strictErrors = false } = {}) {
+async function startMailing({ hasIds = true, strictErrors = false, isChild = false } = {}) {
   const calls: unknown[] = [];
   const pending: ((response: unknown) => void)[] = [];
   const mail = fromPromise(({ input }) => {
@@ -18,7 +18,8 @@ async function startMailing({ hasIds = true, strictErrors = false } = {}) {
     ),
     on: { 'xstate.done.actor.*': { actions: assign(({ event }) => ({ id: event['output'].id })) } },
   });
-  const fixture = new ActorHostFixture(machine, {
+  const parent = setup({ actors: { machine } }).createMachine({ invoke: { src: 'machine' } });
+  const fixture = new ActorHostFixture(isChild ? parent : machine, {
     strictErrors,
     limits: { mail: { concurrency: 1 } },
   });
@@ -45,6 +46,7 @@ test.each([
   ['an assign throws', makesAssignThrow, {}],
   ['an assign throws with strictErrors', makesAssignThrow, { strictErrors: true }],
   ['an assign throws and the calls have no IDs', makesAssignThrow, { hasIds: false }],
+  ['an assign of a child machine throws', makesAssignThrow, { isChild: true }],
   ['a call rejects', rejection, {}],
   ['a call without an ID rejects', rejection, { hasIds: false }],
 ])('queued calls wait for a retry if their actor fails because %s', async (_, respond, options) => {
