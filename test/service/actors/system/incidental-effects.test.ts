@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { createMachine, emit, raise, sendTo } from 'xstate';
+import { createMachine, emit, enqueueActions, raise, sendTo } from 'xstate';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 
 const reserve = { type: 'reserve' };
@@ -46,4 +46,14 @@ test('the key of a refused event with effects lasts like the key of a taken even
   await expect(send()).rejects.toThrow('has since been deleted');
   await fixture.start('tea');
   await expect(send()).rejects.toThrow('replaced by a new actor');
+});
+
+test('a first event creates its actor if it makes an eventless action send', async () => {
+  const fixture = await startItem(
+    enqueueActions(({ event, enqueue }) => {
+      if (event.type === 'reserve') enqueue(effects.sends as never);
+    }),
+  );
+  await fixture.send('coffee', reserve);
+  expect(fixture.state.sent.get('coffee')).toHaveLength(1);
 });
