@@ -14,7 +14,7 @@ export async function withAnySignal<T>(
   signals: readonly AbortSignal[],
   run: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  for (const signal of signals) signal.throwIfAborted();
+  for (const signal of signals) if (signal.aborted) throw signal.reason;
   const call = new AbortController();
   for (const signal of signals) {
     callsBySignal.set(signal, (callsBySignal.get(signal) ?? new Set()).add(call));

@@ -30,3 +30,10 @@ test('a shared signal aborts every waitFor, even after another one has finished'
   controller.abort('canceled');
   expect(await Promise.all(waiting)).toEqual(['canceled', 'canceled']);
 });
+
+test('waitFor accepts a polyfilled signal without throwIfAborted', async () => {
+  const carts = await start(cart);
+  await carts.start('1');
+  const signal = Object.assign(new EventTarget(), { aborted: false });
+  expect(await carts.waitFor('1', 'open', { signal })).toMatchObject({ value: 'open' });
+});
