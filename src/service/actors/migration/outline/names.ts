@@ -3,6 +3,7 @@ import { matchesAnyDescriptor } from '../../../../node/statechart/events.ts';
 import type { Renamed } from '../../machine-module.ts';
 import type { MachineOutline, StateElement, StateOutline } from './machine-outline.ts';
 import type { ElementKind } from './pair-elements.ts';
+import { getOwn } from '../../../../node/wire/get-own.ts';
 
 /*
  * The `renamed` map refers to the elements of a machine by dotted names:
@@ -110,9 +111,6 @@ export function applyRenames(names: Readonly<Renamed>, name: string): string | n
 
 export const getElements = (machine: MachineOutline, path: readonly string[], kind: ElementKind) =>
   getStateOutline(machine, path)?.[kind] ?? [];
-
-export const getOwn = <T>(fields: Record<string, T>, name: string): T | undefined =>
-  Object.hasOwn(fields, name) ? fields[name] : undefined;
 
 /** Returns the paths of all descendants of a state. */
 export const listDescendantPaths = ({ states = {} }: StateOutline): string[][] =>
