@@ -79,12 +79,22 @@ export function findExits(
       ? canFinish(state)
       : INTERNAL_TRIGGER.test(trigger) || canReceive(state, trigger);
 
-  take(entry);
+  /** Searches depth-first, so that the first exit is where each state's first transition leads. */
+  function follow(edge: typeof entry): void {
+    const knownCount = reached.size;
+    take(edge);
+    for (const state of [...reached].slice(knownCount)) leave(state);
+  }
+
+  function leave(state: ChartState): void {
+    for (const edge of getEdges(state)) if (isEnabled(state, edge)) follow(edge);
+  }
+
+  follow(entry);
   // A newly reached child can enable a transition of its parent, so repeat until nothing changes.
   for (let count = 0; count < reached.size;) {
     count = reached.size;
-    for (const state of reached)
-      for (const edge of getEdges(state)) if (isEnabled(state, edge)) take(edge);
+    for (const state of reached) leave(state);
   }
   return [...exits];
 }

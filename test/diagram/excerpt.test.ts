@@ -50,3 +50,8 @@ it('filterChartStates handles states that all lead to each other', () => {
   const states = Object.fromEntries(keys.map((key) => [key, { on }]));
   expect(getArrows({ initial: 'a', states }, '.a')).toEqual([['first', 'last']]);
 });
+
+it("filterChartStates starts where each omitted state's first transition leads", () => {
+  const steps = nest({ on: { done: 'b', failed: '#(machine).first' } }, exits);
+  expect(filter(steps, 'omitted').root.initial).toBe('last');
+});
