@@ -65,9 +65,10 @@ function truncateContainer(value: object, truncateChild: (item: unknown) => Json
 
 function truncateList(items: Sliceable, truncateChild: (item: unknown) => Json): Json {
   const { length } = items;
+  const shown = items.slice(length <= MAX_ITEMS ? 0 : length - NEWEST_ITEMS);
   // A typed array's `map` would convert each preview back to the array's element type.
-  if (length <= MAX_ITEMS) return Array.from(items.slice(0), truncateChild);
-  return { count: length, newest: Array.from(items.slice(length - NEWEST_ITEMS), truncateChild) };
+  const previews = (ArrayBuffer.isView(shown) ? Array.from(shown) : shown).map(truncateChild);
+  return length <= MAX_ITEMS ? previews : { count: length, newest: previews };
 }
 
 function truncateObject(value: object, truncateChild: (item: unknown) => Json): Json {
