@@ -11,6 +11,9 @@ import type { RaftStep } from './step.ts';
  * the value would need a trial run, which a handler that mutates the state would apply twice.
  */
 
+/** Scans report these kinds, but a snapshot always restores them. */
+const NUMBER_KINDS = new Set(['NaN', 'Infinity', '-Infinity']);
+
 /**
  * Returns whether a compaction that is due must be skipped.
  *
@@ -26,7 +29,8 @@ export function holdLog(step: RaftStep, interval: number): boolean {
   const maxUnchecked = isLogFull(state) ? 0 : interval;
   if (previous && persistent.log.measureRange(previous.checkedAt, applied.index) <= maxUnchecked)
     return true;
-  const checked = size.lossyPaths ? undefined : size.read?.state;
+  const isScanClean = Object.keys(size.lossyPaths ?? {}).every((kind) => NUMBER_KINDS.has(kind));
+  const checked = isScanClean ? size.read?.state : undefined;
   const value = findLostValue(step.service, applied.state, checked);
   const hold = value ? { base: persistent.log.base, checkedAt: applied.index } : undefined;
   state.size = { ...size, hold };

@@ -29,6 +29,10 @@ const places: Record<
     (state, value) => Object.assign(state, { value }),
     ({ value }) => value,
   ],
+  'a List': [
+    (state, value) => ({ ...state, list: state.list.append(value) }),
+    ({ list }) => list.toJSON()[0],
+  ],
   'a VersionedMap': [
     (state, value) => ({ ...state, map: state.map.set('a', value) }),
     ({ map }) => map.get('a'),
@@ -41,9 +45,14 @@ describe.each(Object.entries(places))('with strictData and a value in %s', (_, [
       if (key === 'k0') return { ...state }; // `initial` is frozen.
       return key === 'k1' ? add(state, create()) : state;
     };
-    const store = startStore(defineStore({ map: VersionedMap.of() }, put, { strictData }), {
-      compacts: true,
-    });
+    const store = startStore(
+      defineStore({ map: VersionedMap.of(), list: List.of([]), limit: Infinity }, put, {
+        strictData,
+      }),
+      {
+        compacts: true,
+      },
+    );
     store.put(12);
     store.restart();
     return { restored: get(store.getState()), hasSnapshot: store.hasSnapshot() };
