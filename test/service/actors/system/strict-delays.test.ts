@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
-import { setup } from 'xstate';
+import { raise, setup } from 'xstate';
 
 describe.each([NaN, undefined])('with strictData and a delay of %s', (delay) => {
   const { createMachine } = setup({ delays: { wait: () => delay as number } });
@@ -29,6 +29,22 @@ describe.each([NaN, undefined])('with strictData and a delay of %s', (delay) => 
       'continues if its timers have other delays',
       { after: { 0: 'due' } },
       { status: 'active', value: 'due' },
+    ],
+    [
+      'continues if only a wildcard matches the timer',
+      {
+        after: { wait: { guard: () => false, target: 'due' } },
+        on: { '*': { actions: () => {} } },
+      },
+      { status: 'active', value: 'waiting' },
+    ],
+    [
+      'continues if a guard disables its raised event',
+      {
+        entry: raise({ type: 'remind' }, { delay }),
+        on: { remind: { guard: () => false, target: 'due' } },
+      },
+      { status: 'active', value: 'waiting' },
     ],
   ])('an actor %s', async (_, waiting, expected) => {
     const bills = startActors(createBill(waiting), { strictData: true });
