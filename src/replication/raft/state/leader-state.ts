@@ -43,6 +43,8 @@ export interface LeaderState {
    * waiting to form a batch.
    */
   hasLoneClient: boolean;
+  /** Set once a follower that lacks a migration was denied a snapshot, which would lose a value. */
+  prefersReplay?: true;
   reads: NumberedQueue<UnconfirmedReads>;
 }
 

@@ -14,6 +14,14 @@ import type { RaftStep } from './step.ts';
 /** Scans report these kinds, but a snapshot always restores them. */
 const NUMBER_KINDS = new Set(['NaN', 'Infinity', '-Infinity']);
 
+/** Describes the first value in the applied state that a snapshot would lose. */
+export function findLostStateValue(step: RaftStep): string | undefined {
+  const { size, applied } = step.state;
+  const isScanClean = Object.keys(size.lossyPaths ?? {}).every((kind) => NUMBER_KINDS.has(kind));
+  const checked = isScanClean ? size.read?.state : undefined;
+  return findLostValue(step.service, applied.state, checked);
+}
+
 /**
  * Returns whether a compaction that is due must be skipped.
  *
@@ -29,9 +37,7 @@ export function holdLog(step: RaftStep, interval: number): boolean {
   const maxUnchecked = isLogFull(state) ? 0 : interval;
   if (previous && persistent.log.measureRange(previous.checkedAt, applied.index) <= maxUnchecked)
     return true;
-  const isScanClean = Object.keys(size.lossyPaths ?? {}).every((kind) => NUMBER_KINDS.has(kind));
-  const checked = isScanClean ? size.read?.state : undefined;
-  const value = findLostValue(step.service, applied.state, checked);
+  const value = findLostStateValue(step);
   const hold = value ? { base: persistent.log.base, checkedAt: applied.index } : undefined;
   state.size = { ...size, hold };
   if (value && !previous)

@@ -2,6 +2,7 @@ import type { EndpointId } from 'maelstate';
 import type { FollowerResponse, LeaderUpdate, ReplicatorEvent } from '../replicator.ts';
 import { type FollowerState, initialFollowerState } from '../state/leader-state.ts';
 import { reportLossySnapshot } from './lossy-state.ts';
+import { getSavedVersion } from './missed-migration.ts';
 import type { RaftStep } from './step.ts';
 
 const getReplicatorId = (follower: EndpointId) => `replicator.${follower}`;
@@ -123,9 +124,11 @@ function sendToReplicator(step: RaftStep, follower: EndpointId, event: Replicato
   step.queue((enqueue) => enqueue.sendTo(getReplicatorId(follower), event));
 }
 
-function buildLeaderUpdate({ state, leader }: RaftStep): LeaderUpdate {
+function buildLeaderUpdate(step: RaftStep): LeaderUpdate {
+  const { state, leader } = step;
   const { persistent, commitIndex, disk, applied } = state;
   const { round, cluster } = leader;
   const { log } = persistent;
-  return { log, commitIndex, syncedIndex: disk.syncedIndex, applied, round, cluster };
+  const saved = getSavedVersion(step);
+  return { log, commitIndex, syncedIndex: disk.syncedIndex, applied, round, cluster, saved };
 }

@@ -1,0 +1,80 @@
+import { expect, it } from '@jest/globals';
+import { parseNodeArguments } from '../../../../src/node/runtime/options/command-line.ts';
+import type { ServiceNode } from '../../../../src/replication/raft/define-service.ts';
+import {
+  campaign,
+  heartbeats,
+  startElectedCluster,
+} from '../../../support/raft/elected-cluster.ts';
+import { defineStore } from '../../../support/raft/single-node.ts';
+
+const initial = { total: 0 };
+const put = (state: any, key: string) =>
+  key === 'date' ? { ...state, at: new Date(5) } : { ...state, total: state.total + 1 };
+const previous = defineStore(initial, put);
+const withoutPrevious = defineStore(initial, put, { version: 2 });
+const withoutMigrate = defineStore(initial, put, { version: 2, previous });
+const defineMigration = (migrate: (state: any) => unknown) =>
+  defineStore(initial, put, { version: 2, previous, migrate });
+const toCents = defineMigration(({ total }) => ({ total: total * 100 }));
+
+/** Migrates a total of 1 while n2 is cut off. With `storesEntry`, n2 misses only the commit. */
+function missMigration(next: ServiceNode, storesEntry: boolean) {
+  const services: Record<string, ServiceNode> = { n0: next, n1: previous, n2: next };
+  const { scenario, play } = startElectedCluster((id) => parseNodeArguments(services[id]!, []));
+  const write = (key: string) => play(`tell n0 {"type":"put","key":"${key}"}`, 'settle');
+  const restart = (id: string, service: ServiceNode) => {
+    services[id] = service;
+    play(`restart ${id}`, 'settle');
+  };
+  const getApplied = (id: string) => scenario.stateOf(id)!.applied;
+  write('a');
+  play(...heartbeats());
+  restart('n1', next);
+  if (!storesEntry) play('cut n2');
+  for (let count = 0; count < 30 && getApplied('n0').versions.service === 1; count++)
+    play('pass n0 10', 'settle');
+  play('cut n2', ...heartbeats('n0', 15));
+  expect(['n0', 'n2'].map((id) => getApplied(id).versions.service)).toEqual([2, 1]);
+  expect(scenario.stateOf('n2')!.persistent.log.last === getApplied('n0').index).toBe(storesEntry);
+  const returnWith = (service: ServiceNode) => {
+    play('heal n2');
+    restart('n2', service);
+    play(...heartbeats());
+    return getApplied('n2').state;
+  };
+  return { play, write, restart, returnWith };
+}
+
+it.each([
+  ['previous', false, withoutPrevious],
+  ['previous', true, withoutPrevious],
+  ['migrate', true, withoutMigrate],
+])(
+  'a follower without `%s` gets the migrated state (stored the entry: %s)',
+  (_, storesEntry, service) => {
+    const { write, returnWith } = missMigration(toCents, storesEntry);
+    write('b');
+    expect(returnWith(service)).toEqual({ total: 101 });
+  },
+);
+
+it('a leader that has dropped `previous` also sends the migrated state', () => {
+  const { play, restart, returnWith } = missMigration(toCents, true);
+  restart('n0', withoutPrevious);
+  play(...campaign('n0', 'n1'));
+  expect(returnWith(withoutPrevious)).toEqual({ total: 100 });
+});
+
+it('a follower that has the migration keeps a value that a snapshot would lose', () => {
+  const { write, returnWith } = missMigration(toCents, false);
+  write('date');
+  expect(returnWith(toCents)).toEqual({ total: 100, at: new Date(5) });
+});
+
+it('a follower without `previous` replays the log if a snapshot would lose a value', () => {
+  const addsDefault = defineMigration((state) => ({ ...state, at: null }));
+  const { write, returnWith } = missMigration(addsDefault, false);
+  write('date');
+  expect(returnWith(withoutPrevious)).toEqual({ total: 1, at: new Date(5) });
+});
