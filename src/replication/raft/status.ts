@@ -2,7 +2,7 @@ import type { NodeDefinition, ServiceStatus } from 'maelstate';
 import { getCurrentMembers } from './state/members.ts';
 import type { RaftState } from './state/raft-state.ts';
 import { describeConflict } from './state/conflict.ts';
-import { checkHeldLog } from './steps/held-log.ts';
+import { checkHeldLog } from './service/held-log.ts';
 import { describeFullState, isStateFull } from './steps/state-limit.ts';
 import { getClockOffsets } from './steps/cluster-time.ts';
 

@@ -1,7 +1,7 @@
 import type { EndpointId } from 'maelstate';
 import type { NumberedQueue } from './numbered-queue.ts';
 import type { SnapshotChunker } from './snapshot-chunker.ts';
-import type { Versions } from './versions.ts';
+import type { Versions } from '../service/versions.ts';
 
 /** The leader's volatile state (Raft paper, figure 2). It is reinitialized after each election. */
 export interface LeaderState {

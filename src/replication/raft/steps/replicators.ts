@@ -1,8 +1,8 @@
 import type { EndpointId } from 'maelstate';
 import type { FollowerResponse, LeaderUpdate, ReplicatorEvent } from '../replicator.ts';
 import { type FollowerState, initialFollowerState } from '../state/leader-state.ts';
-import { reportLossySnapshot } from './lossy-state.ts';
-import { getSavedVersion } from './missed-migration.ts';
+import { reportLossySnapshot } from '../service/lossy-state.ts';
+import { getSavedVersion } from '../service/missed-migration.ts';
 import type { RaftStep } from './step.ts';
 
 const getReplicatorId = (follower: EndpointId) => `replicator.${follower}`;

@@ -2,7 +2,7 @@ import { type Body, RpcError } from 'maelstate';
 import { isMemberRequest, membershipUnsupportedError } from '../member-requests.ts';
 import type { Command } from '../service.ts';
 import { getOwnProperty } from '../state/get-own-property.ts';
-import { findNonJsonKind } from '../state/lossy-values.ts';
+import { findNonJsonKind } from '../service/lossy-values.ts';
 import type { RaftClientRequest, RaftStep } from './step.ts';
 
 /**

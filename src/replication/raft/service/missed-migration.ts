@@ -1,10 +1,10 @@
 import { getLogVersions } from '../membership/version-negotiation.ts';
 import type { RaftMessageEvent } from '../messages.ts';
 import type { SavedVersion } from '../replicator.ts';
-import { hasMigration } from '../state/checkpoints.ts';
-import { getDefinitionForVersion } from '../state/definitions.ts';
+import { hasMigration } from './checkpoints.ts';
+import { getDefinitionForVersion } from './definitions.ts';
 import { findLostStateValue } from './held-log.ts';
-import type { RaftStep } from './step.ts';
+import type { RaftStep } from '../steps/step.ts';
 
 /*
  * A follower that missed a migration can return without `previous` or `migrate`. Replaying the log

@@ -1,8 +1,8 @@
 import type { ReplicatedService } from '../service.ts';
-import { type Applied, applyEntry, createAppliedDraft } from './applied.ts';
+import { type Applied, applyEntry, createAppliedDraft } from '../state/applied.ts';
 import type { Checkpoint } from './checkpoints.ts';
 import { getDefinitionForVersion, migrateState } from './definitions.ts';
-import type { RaftLog } from './log.ts';
+import type { RaftLog } from '../state/log.ts';
 import { copyForTrial } from './migration-check.ts';
 import { createSkippedVersionError, isPreserved } from './repeated-migration.ts';
 

@@ -1,8 +1,8 @@
 import type { Json } from 'maelstate';
 import { List } from '../../collections/list.ts';
 import { VersionedMap } from '../../collections/versioned-map.ts';
-import { getOwnProperty } from './get-own-property.ts';
-import { createOperatorError } from './operator-error.ts';
+import { getOwnProperty } from '../state/get-own-property.ts';
+import { createOperatorError } from '../state/operator-error.ts';
 import {
   addChildTypes,
   type ChildTypes,

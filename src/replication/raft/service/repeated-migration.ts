@@ -1,7 +1,7 @@
 import { VersionedMap } from '../../collections/versioned-map.ts';
 import type { ReplicatedService } from '../service.ts';
 import { getDefinitionForVersion, migrateState } from './definitions.ts';
-import { createOperatorError } from './operator-error.ts';
+import { createOperatorError } from '../state/operator-error.ts';
 import { hasToJson } from './value-types.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { ReplicatedService } from '../service.ts';
-import { type Applied, type AppliedJson, deserializeApplied } from './applied.ts';
+import { type Applied, type AppliedJson, deserializeApplied } from '../state/applied.ts';
 import { getDefinitionForVersion } from './definitions.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { defineProtocol } from 'maelstate';
 import { callHandler, discardPromise, HandlerFailure } from '../../call-handler.ts';
-import { getOwnProperty } from './get-own-property.ts';
+import { getOwnProperty } from '../state/get-own-property.ts';
 import { VersionedMap } from '../../collections/versioned-map.ts';
 import type {
   ApplyResult,

@@ -1,9 +1,9 @@
 import { RpcError } from 'maelstate';
-import { findLostValue } from '../state/lossy-values.ts';
+import { findLostValue } from './lossy-values.ts';
 import { getCurrentMembers } from '../state/members.ts';
 import type { RaftState } from '../state/raft-state.ts';
-import { getMaxLogLength } from './state-limit.ts';
-import type { RaftStep } from './step.ts';
+import { getMaxLogLength } from '../steps/state-limit.ts';
+import type { RaftStep } from '../steps/step.ts';
 
 /*
  * With `strictData`, a node holds its log, instead of compacting it, while a snapshot would lose a

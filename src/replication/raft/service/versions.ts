@@ -1,5 +1,5 @@
 import type { ReplicatedService } from '../service.ts';
-import { createOperatorError } from './operator-error.ts';
+import { createOperatorError } from '../state/operator-error.ts';
 
 /**
  * The engine and service versions, which never decrease. A node may use a feature once

@@ -1,6 +1,6 @@
 import type { EndpointId } from 'maelstate';
-import { createLossCheck, findLossyValues } from '../state/lossy-values.ts';
-import type { RaftStep } from './step.ts';
+import { createLossCheck, findLossyValues } from './lossy-values.ts';
+import type { RaftStep } from '../steps/step.ts';
 
 /**
  * Warns about the first value of each kind that a snapshot can't restore. It visits the whole

@@ -1,5 +1,5 @@
 import type { ReplicatedService } from '../service.ts';
-import { estimateJsonLength } from './estimate-json-length.ts';
+import { estimateJsonLength } from '../state/estimate-json-length.ts';
 import { getStateShape } from './state-serialization.ts';
 import { getNonJsonKind, hasToJson } from './value-types.ts';
 

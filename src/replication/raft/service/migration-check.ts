@@ -6,11 +6,11 @@ import {
   createAppliedDraft,
   deserializeApplied,
   serializeApplied,
-} from './applied.ts';
+} from '../state/applied.ts';
 import { deepFreeze, getDefinitionForVersion } from './definitions.ts';
-import type { Entry, RaftLog } from './log.ts';
+import type { Entry, RaftLog } from '../state/log.ts';
 import { findLossyValues } from './lossy-values.ts';
-import { createOperatorError } from './operator-error.ts';
+import { createOperatorError } from '../state/operator-error.ts';
 import { hasToJson } from './value-types.ts';
 
 /**
