@@ -5,15 +5,15 @@ import { createBodyValidator } from '../../node/api/shape.ts';
 import { Json } from '../../node/wire/json-value.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { LONG_POLL_MS } from '../actors/queries/follow-actor.ts';
-import { createReplyAddress } from '../actors/reply-address.ts';
+import { createReplyAddress } from '../actors/requests/reply-address.ts';
 import {
   getRequestActorIds,
   isActorRequestType,
   isUserRequest,
   removeUndeclaredFields,
-} from '../actors/request-audiences.ts';
+} from '../actors/requests/request-audiences.ts';
 import { decodePayload, type PayloadFields } from '../actors/serialization.ts';
-import { checkPackedValues } from '../actors/validate-request.ts';
+import { checkPackedValues } from '../actors/requests/validate-request.ts';
 import type { ClientRequestId, LocalRequests } from '../local-requests.ts';
 import type { AccessCheck, AuthorizeRequest } from './authorize.ts';
 

@@ -9,7 +9,7 @@ import type { Batch } from '../../../src/node/storage/store.ts';
 import { NodeHost } from '../../../src/node/runtime/host/node-host.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
 import { createRaftMachine } from '../../../src/replication/raft/machine.ts';
-import { actorProtocol } from '../../../src/service/actors/actor-requests.ts';
+import { actorProtocol } from '../../../src/service/actors/requests/actor-requests.ts';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { RaftScenario } from '../../support/raft/raft-scenario.ts';
 import { createTunedLinKvProgram } from '../../support/raft/raft-test.ts';

@@ -1,5 +1,5 @@
 import type { Body } from '../../../node/wire/message.ts';
-import type { ActorRequestBody } from '../../actors/actor-requests.ts';
+import type { ActorRequestBody } from '../../actors/requests/actor-requests.ts';
 import type { Traffic } from '../../actors/messaging/traffic.ts';
 import type { ActorCounts } from '../../actors/queries/count-actors.ts';
 import type { UndeliveredEvent } from '../../actors/queries/follow-actor.ts';

@@ -1,6 +1,6 @@
 import type { Body } from '../../../node/wire/message.ts';
 import { LONG_POLL_MS } from '../../actors/queries/follow-actor.ts';
-import { getClientAddress } from '../../actors/reply-address.ts';
+import { getClientAddress } from '../../actors/requests/reply-address.ts';
 import { getShardIndex } from './layout.ts';
 import { concat, isError } from './routes.ts';
 

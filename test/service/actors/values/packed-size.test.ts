@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { pack, unpack } from '../../../../src/service/actors/serialization.ts';
-import { checkPackedValues } from '../../../../src/service/actors/validate-request.ts';
+import { checkPackedValues } from '../../../../src/service/actors/requests/validate-request.ts';
 import { some } from '../../../support/runs.ts';
 
 const check = (packed: string) => () => checkPackedValues({ type: 'start', packed });

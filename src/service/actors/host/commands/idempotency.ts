@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { RpcError } from '../../../../node/api/rpc-error.ts';
 import { toCanonicalJson } from '../../../../node/wire/canonical-json.ts';
-import type { ActorCommand } from '../../actor-requests.ts';
+import type { ActorCommand } from '../../requests/actor-requests.ts';
 import type { PayloadFields } from '../../serialization.ts';
 import type { ActorsState } from '../../store/actors.ts';
 import {

@@ -1,4 +1,4 @@
-import type { ActorCommand } from '../../actor-requests.ts';
+import type { ActorCommand } from '../../requests/actor-requests.ts';
 import type { IdempotencyRecord } from './idempotency.ts';
 
 interface QueuedAttempt {

@@ -5,14 +5,14 @@ import {
   isXStateEvent,
   listDescriptors,
   matchesAnyDescriptor,
-} from '../../node/statechart/events.ts';
-import { RpcError } from '../../node/api/rpc-error.ts';
-import { clip } from '../../node/wire/quote.ts';
-import { getErrorMessage } from './history/masking/describe-error.ts';
-import { hasStrictErrors, type MachineModule } from './machine-module.ts';
-import { unpack, type PayloadFields, decodePayload } from './serialization.ts';
-import { checkPackedRequest } from './values/packed-size.ts';
-import { ValueError } from './values/properties.ts';
+} from '../../../node/statechart/events.ts';
+import { RpcError } from '../../../node/api/rpc-error.ts';
+import { clip } from '../../../node/wire/quote.ts';
+import { getErrorMessage } from '../history/masking/describe-error.ts';
+import { hasStrictErrors, type MachineModule } from '../machine-module.ts';
+import { unpack, type PayloadFields, decodePayload } from '../serialization.ts';
+import { checkPackedRequest } from '../values/packed-size.ts';
+import { ValueError } from '../values/properties.ts';
 
 /** @throws RpcError if a packed value in a request is malformed, too deeply nested, or expands too much */
 export function checkPackedValues({

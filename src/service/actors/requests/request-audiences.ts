@@ -1,5 +1,5 @@
 import { Check } from 'typebox/schema';
-import type { Body } from '../../node/wire/message.ts';
+import type { Body } from '../../../node/wire/message.ts';
 import { actorProtocol } from './actor-requests.ts';
 
 /** The intended caller of an input. A user needs access to an actor's ID. Other callers need service-wide access. */

@@ -1,13 +1,13 @@
 import type { Context, Hono } from 'hono';
-import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
-import { createBodyValidator } from '../../node/api/shape.ts';
-import { markNumbers, parseJson } from '../../node/wire/exact-json.ts';
-import { Json } from '../../node/wire/json-value.ts';
-import type { Body } from '../../node/wire/message.ts';
-import type { RespondToRequest, SendNodeRequest } from '../http/responses.ts';
-import { sendEvents } from '../http/event-stream.ts';
-import { CLIENT_HEADER } from '../http/headers.ts';
-import { followActor } from './queries/follow-actor.ts';
+import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
+import { createBodyValidator } from '../../../node/api/shape.ts';
+import { markNumbers, parseJson } from '../../../node/wire/exact-json.ts';
+import { Json } from '../../../node/wire/json-value.ts';
+import type { Body } from '../../../node/wire/message.ts';
+import type { RespondToRequest, SendNodeRequest } from '../../http/responses.ts';
+import { sendEvents } from '../../http/event-stream.ts';
+import { CLIENT_HEADER } from '../../http/headers.ts';
+import { followActor } from '../queries/follow-actor.ts';
 
 /** Maps each HTTP method to a request type and to the request field that receives the HTTP body. */
 const REQUESTS_BY_METHOD = new Map([
