@@ -39,11 +39,11 @@ beforeEach(() => {
     recordBatch(batch);
     write.call(this, batch, done);
   });
-  const { storeOfStart } = SimulatedDisk.prototype;
-  jest.spyOn(SimulatedDisk.prototype, 'storeOfStart').mockImplementation(function (
+  const { createStore } = SimulatedDisk.prototype;
+  jest.spyOn(SimulatedDisk.prototype, 'createStore').mockImplementation(function (
     this: SimulatedDisk,
   ) {
-    const store = storeOfStart.call(this);
+    const store = createStore.call(this);
     return {
       ...store,
       write: (batch, done) => {

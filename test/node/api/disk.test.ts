@@ -29,7 +29,7 @@ function launch(clock: SimulatedClock, disks: SimulatedDiskRegistry, now: () => 
     log: () => {},
     send: ({ body }) => sent.push(body),
     generateSeed: () => 1,
-    store: disks.getDisk('n0').storeOfStart(),
+    store: disks.getDisk('n0').createStore(),
     onEnd: (failure) => exitReasons.push(failure),
   });
   const deliver = (body: object) => node.receive({ src: 'c1', dest: 'n0', body });

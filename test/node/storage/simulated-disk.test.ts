@@ -33,7 +33,7 @@ function findBug(
   let appended: number[] = [];
   let acknowledgedCount = 0;
   const start = () => {
-    const store = disk.storeOfStart();
+    const store = disk.createStore();
     const { snapshot, records } = store.open('n0');
     const found = [...((snapshot ?? []) as number[]), ...(records as number[])];
     const isPrefix = found.every((value, index) => value === appended[index]);

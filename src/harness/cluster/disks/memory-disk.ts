@@ -16,7 +16,7 @@ export class MemoryDisk implements Store, NodeDisk {
     this.#defer = defer;
   }
 
-  storeOfStart(): Store {
+  createStore(): Store {
     return this;
   }
 

@@ -109,7 +109,7 @@ export class SimulatedDisk implements NodeDisk {
   }
 
   /** Returns a store for the node's next start. Stores from earlier starts can no longer write. */
-  storeOfStart(): Store {
+  createStore(): Store {
     const generation = ++this.#generation;
     this.#hasFailedWrite = false;
     return {
