@@ -35,7 +35,7 @@ export interface AvailableService<R extends Requests, V, C> {
   name?: string;
   /** A one-sentence description for `--help`. */
   description?: string;
-  /** If `true`, the service refuses what would otherwise lose data with a warning. */
+  /** If `true`, the service rejects mistakes that would lose data with a warning. */
   strictData?: boolean;
   /** The request and reply schemas, by request type. */
   requests: R;
