@@ -82,12 +82,12 @@ describe('a run with every fault', () => {
       const parse = createEventParser(findWorkload(name));
       const parsedEvents = history.map((event) => parse(stringifyExact(event)));
       expect(parsedEvents).toEqual(history);
-      const { net, nemesis, unanswered } = results;
+      const { net, nemesis, unanswered, hasUntestedRestarts } = results;
       const checker = new TestChecker(
         findWorkload(name).createChecker(resolveWorkloadSettings(findWorkload(name), {})),
       );
       for (const event of parsedEvents) checker.add(event);
-      expect(checker.conclude({ net, nemesis, unanswered })).toEqual(results);
+      expect(checker.conclude({ net, nemesis, unanswered, hasUntestedRestarts })).toEqual(results);
     },
   );
 });
