@@ -5,7 +5,7 @@ import type { HostedActorsState } from '../../../src/service/actors/stored-state
 import { encodePayload } from '../../../src/service/actors/serialization.ts';
 import cart from '../../support/actors/cart.ts';
 import { ActorHostFixture } from '../../support/actors/actor-host-fixture.ts';
-import plan, { createOn } from '../../support/actors/plan.ts';
+import plan, { createOn } from '../../examples/plan.ts';
 
 const add = (item: string) => ({ type: 'add', item });
 

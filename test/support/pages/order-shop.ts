@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { serve as listen } from '@hono/node-server';
 import { Hono } from 'hono';
 import { serve } from 'maelstate/service';
-import order from '../../web/order/order.ts';
+import order from '../../examples/react/order.ts';
 
 // A web server that embeds the order service and serves a page that displays one order.
 

@@ -34,7 +34,7 @@ async function startShop(PORT = '0'): Promise<URL> {
   let browser: Browser;
   beforeAll(async () => {
     const bundle = join(root, 'test/support/pages/bundle-page.mjs');
-    const page = join(import.meta.dirname, 'order-page.tsx');
+    const page = join(root, 'test/examples/react/order-page.tsx');
     writeFileSync(SCRIPT, execFileSync(process.execPath, [bundle, page], { maxBuffer: 1e8 }));
     browser = await launchChromium();
   });
