@@ -1,3 +1,4 @@
+import { getOwn } from '../../../node/wire/get-own.ts';
 import { stringifyForDisplay } from '../../../diagram/display-json.ts';
 import type { PageChart } from '../../../diagram/page-chart.ts';
 import type { Frame } from '../../../harness/player/frame.ts';
@@ -17,7 +18,7 @@ interface NodePanelProps {
 /** Shows a node's statecharts and context, and highlights the changes from the last step. */
 export function NodePanel({ id, player, charts, onClose }: NodePanelProps) {
   const [before = [], currentActors = []] = [player.frames.at(-2), player.frame].map((frame) =>
-    getNodeActors(frame, id).filter(({ machine }) => charts[machine]),
+    getNodeActors(frame, id).filter(({ machine }) => getOwn(charts, machine)),
   );
   const actors = currentActors.map(({ path, name, machine, value, context }) => {
     const previousActor = before.find((actor) => actor.path === path);

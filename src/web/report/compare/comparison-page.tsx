@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { ComparedRun, Comparison } from '../../../harness/report/compare/comparison-data.ts';
 import { toSeconds } from '../../../harness/report/report-data.ts';
+import { getOwn } from '../../../node/wire/get-own.ts';
 import { diffJson } from '../../shared/context/diff-json.ts';
 import { formatCompactJson } from '../../shared/context/json-text.tsx';
 import { formatLocalTime } from '../../shared/format.ts';
@@ -102,7 +103,7 @@ const MAX_SHORT_FIELD_LENGTH = 40;
 /** Returns the differences between two message bodies. */
 function diffMessageBodies(a: Record<string, unknown>, b: Record<string, unknown>) {
   return [...new Set([...Object.keys(a), ...Object.keys(b)])].flatMap((path) => {
-    const [was, is] = [a[path], b[path]];
+    const [was, is] = [getOwn(a, path), getOwn(b, path)];
     const changes = diffJson({ [path]: was }, { [path]: is });
     const isShort = [was, is].every(
       (value) => (JSON.stringify(value) ?? '').length <= MAX_SHORT_FIELD_LENGTH,
