@@ -74,3 +74,13 @@ it('createPreview keeps the fields of an object that has a size but is not a col
   const fields = { type: 'upload', size: 512 };
   expect(createPreview([fields, new Upload()])).toEqual([fields, fields]);
 });
+
+it('createPreview shows the items of a custom list that has no iterator or indexes', () => {
+  const createList = (items: number[]): object => ({
+    length: items.length,
+    slice: (start: number) => createList(items.slice(start)),
+    map: (convert: (item: number) => unknown) => items.map(convert),
+  });
+  const lists = [2, 100].map((length) => createList([...Array(length).keys()]));
+  expect(createPreview(lists)).toEqual([[0, 1], { count: 100, newest: [95, 96, 97, 98, 99] }]);
+});

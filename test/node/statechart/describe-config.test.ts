@@ -10,3 +10,8 @@ it('an exported machine keeps a forbidden transition', () => {
   actor.send({ type: 'cancel' });
   expect(actor.getSnapshot().value).toBe('charging');
 });
+
+it('a state whose `on` is null is described as having no transitions', () => {
+  const machine = createMachine({ initial: 'idle', states: { idle: { on: null as never } } });
+  expect(describeConfig(machine)).toHaveProperty('states.idle.on', {});
+});
