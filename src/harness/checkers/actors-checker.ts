@@ -25,8 +25,8 @@ interface Audit {
   replayed?: object;
   overdueMs: number;
   /**
-   * All states and timers of the machine (`places`) and those that the actor reached. Older
-   * releases omit both.
+   * All states and timers of the machine (`places`) and those that the actor reached. A file built
+   * before 0.1.0 can omit both.
    */
   places?: string[];
   reached?: string[];

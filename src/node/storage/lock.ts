@@ -205,7 +205,7 @@ function scanLockFiles(directory: string, ownName?: string): LockScan {
     const pid = legacyHolder.split(' ')[0] ?? '';
     if (getProcessIdentity(Number(pid)) === legacyHolder)
       return { holder: { pid, state: 'alive' }, stale, isUncertain };
-    isUncertain = true; // held by an earlier release, possibly in another container
+    isUncertain = true; // held by a build before 0.1.0, possibly in another container
   }
   return { stale, isUncertain };
 }

@@ -36,7 +36,10 @@ export interface PersistedChange {
   happened?: string | undefined;
   /** The events that the machine emitted during this change. */
   emitted?: Json | undefined;
-  /** Replaces `emitted` in the history if the two differ. Watchers and earlier releases ignore it. */
+  /**
+   * Replaces `emitted` in the history if the two differ. Watchers ignore it, as do some builds
+   * before 0.1.0.
+   */
   maskedEmitted?: Json | undefined;
   /** Events to add to the outbox. `from` identifies the actor whose event caused this change. */
   sent?: Delivery[];

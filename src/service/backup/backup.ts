@@ -127,7 +127,7 @@ export interface RestoreSource {
   file: string;
   program: Pick<NodeProgram, 'name' | 'migrations'>;
   /**
-   * Converts a node's log to a backup snapshot. Services built with earlier releases don't have
+   * Converts a node's log to a backup snapshot. Services built before 0.1.0 may not have
    * this function.
    */
   restore: NodeDefinition['restore'];

@@ -107,7 +107,7 @@ async function* readBody(response: http.IncomingMessage, origin: string): AsyncG
 /** Parses a JSON object. Returns an empty object for invalid JSON, such as a login page. */
 function parseObject(text: string): object {
   try {
-    return Object(parseJson(text)); // Earlier releases send stored exact numbers as numbers.
+    return Object(parseJson(text)); // A node may send stored exact numbers as numbers.
   } catch {
     return {};
   }

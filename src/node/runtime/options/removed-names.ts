@@ -18,7 +18,7 @@ const MIGRATION_HINTS: Readonly<Record<string, string>> = {
 const UNKNOWN_NAME = /(?:unknown (?:option|command) '|^")([\w-]+)/m;
 
 /**
- * Appends a migration hint to an error message about an unknown name, if an earlier release
+ * Appends a migration hint to an error message about an unknown name, if a build before 0.1.0
  * supported that name.
  */
 export function addRemovedNameHint(errorMessage: string): string {

@@ -81,7 +81,8 @@ type CollectionKind = 'map' | 'list';
 
 /**
  * The kind of the state, or of each top-level property, that is a collection where `initial` has no
- * map. A snapshot stores this next to the state, where earlier releases ignore it.
+ * map. A snapshot stores this next to the state, so that a reader that doesn't know it can ignore
+ * it.
  */
 export type CollectionKinds = CollectionKind | Readonly<Record<string, CollectionKind>>;
 

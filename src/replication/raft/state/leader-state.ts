@@ -86,8 +86,8 @@ export interface FollowerState {
   /** The leader's round when it learned of the follower's latest epoch. */
   epochRound?: number | undefined;
   /**
-   * Offset of the follower's wall clock from the leader's `now()`, in milliseconds. Older releases
-   * don't report their clock.
+   * Offset of the follower's wall clock from the leader's `now()`, in milliseconds. Absent if the
+   * follower doesn't report its clock.
    */
   clock?: number | undefined;
   /**

@@ -108,7 +108,7 @@ export function revalidatePendingRequests(step: RaftStep): void {
       if (queue === 'commands' && !(validated instanceof RpcError))
         validated = checkLossyCommand(step, validated) ?? validated;
       if (validated instanceof RpcError) {
-        // A leader on an earlier release may have appended the command.
+        // A leader from before 0.1.0 may have appended the command.
         const isIndeterminate = queue === 'commands' && seq < state.nextUnforwarded;
         reject(isIndeterminate ? 'timeout' : validated.code, validated.message);
         continue;

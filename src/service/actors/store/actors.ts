@@ -77,7 +77,7 @@ export default defineService({
        */
       arrivals: Type.Optional(Type.Array(Type.Unsafe<Arrival>(Type.Object({})))),
       settled: Type.Optional(Type.Array(Type.Unsafe<OutboxUpdate>(Type.Object({})))),
-      /** Changes no state, so earlier releases can apply the command. Nodes read it from the log. */
+      /** Changes no state, so a node that ignores it can apply the command. Nodes read it from the log. */
       gracefulExits: Type.Optional(Type.Array(Type.String())),
     }),
     /** Registers the machine version that runs the actors from now on. See `ChartVersion`. */

@@ -49,7 +49,7 @@ export interface Delivery extends SentEvent {
   rejection?: { key: string; reason: string } | undefined;
 }
 
-/** Earlier releases keep `rejection` when they resend an event, so it applies only to the key that it names. */
+/** A resent event can still have its old `rejection`, so it applies only to the key that it names. */
 export const getPendingRejection = ({ key, rejection }: Delivery): string | undefined =>
   rejection?.key === key ? rejection.reason : undefined;
 

@@ -9,11 +9,12 @@ import {
 import { defineOwnProperty, isPlainObject } from './properties.ts';
 
 /*
- * An error is stored as a record of its properties. Earlier releases copy every field of that record to a plain
- * `Error` and write the fields back unchanged, so the metadata survives a rolling upgrade.
+ * An error is stored as a record of its properties. Readers that don't know the metadata copy every
+ * field of that record to a plain `Error` and write the fields back unchanged, so the metadata
+ * survives a rolling upgrade.
  */
 
-/** The field of the record that holds `Metadata`. Records from earlier releases don't have it. */
+/** The field of the record that holds `Metadata`. A stored record can omit it. */
 export const METADATA = 'maelstate.error';
 
 /** The prefix of fields that stand for `Symbol.for()` keys, which some libraries use to brand their errors. */

@@ -4,8 +4,8 @@ import { getPartType, measureProperties, type PackedParts, type Property } from 
 import { isArrayIndex } from './properties.ts';
 
 /*
- * Estimates the size of each kind of part in a packed value. Raising an estimate would reject requests that earlier
- * releases accept.
+ * Estimates the size of each kind of part in a packed value. Raising an estimate would reject
+ * requests that deployed services accept.
  */
 
 /** The types of typed arrays and `DataView`. The group is the number of bits in an element. */

@@ -197,14 +197,17 @@ function addMissingActors(
   if (missing.length > 0) changes.missingActors = [...new Set(missing)];
 }
 
-/** Adds new idempotency keys. Each key also goes into a generation, where earlier releases find it. */
+/**
+ * Adds new idempotency keys. Each key also goes into a generation, for owners that don't read
+ * `idempotency_keys`.
+ */
 function addKeys(
   { changes, next }: Draft,
   { foundKeys }: WriteEnvironment,
   keys: StoreState['keys'],
 ): void {
   const { isIndexed, keysSwapped } = next.notes;
-  // Until the keys of an earlier release have been copied, their generations are the only copy.
+  // Until the keys have been copied to `idempotency_keys`, their generations are the only copy.
   if (isIndexed && next.keyCount >= KEYS_PER_GENERATION) {
     changes.droppedKeys = getDataPrefix(getKeyGenerations(keysSwapped).earlier);
     next.notes = { ...next.notes, keysSwapped: !keysSwapped };
@@ -243,7 +246,7 @@ function addResidentEntries({ changes, next }: Draft, before: OwnedState): void 
   }
 }
 
-/** Adds the header if it has changed. An erasure also deletes the keys that an earlier release set aside. */
+/** Adds the header if it has changed. An erasure also deletes the keys in `ERASED_KEYS`. */
 function addHeader(
   { changes, next }: Draft,
   { storage }: WriteEnvironment,

@@ -74,7 +74,7 @@ async function divide(
     [machine],
   );
   const { state, notes } = decodeState(storage, header, rows.map(parseData<Json>));
-  // Shards keep no keys in `entries`, so the keys of an earlier release must be copied first.
+  // Shards keep no keys in `entries`, so the keys that are only there must be copied first.
   if (!notes.isIndexed) {
     const now = Math.max(Number(clock), Date.now());
     for await (const _ of importKeys(tables, state.erasure?.keys ?? {}, now, query)) {

@@ -9,7 +9,7 @@ import { parseHeader } from '../tables/header.ts';
  * machine's name. The machine's own row then holds only the number of shards and the machine versions.
  */
 
-/** Earlier releases exit when they find this version in a header. */
+/** Builds that don't support shards exit when they find this version in a header. */
 export const SHARDED_VERSION = 5;
 
 export const getShardPrefix = (machine: string) => `${machine}#`;

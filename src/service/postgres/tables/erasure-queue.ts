@@ -11,14 +11,14 @@ import type { ShardTables, Tables } from './schema.ts';
 /*
  * The erasure queue lists the IDs of missing actors that may still have idempotency keys, so that an
  * erasure reads only those keys. It needs no separate table: its rows are in `idempotency_keys`,
- * under the name `MACHINE#deleted`, where earlier releases don't look.
+ * under the name `MACHINE#deleted`, where builds without the queue don't look.
  *
  * - `key` is the actor's slot as one hexadecimal digit and then its ID, so each shard reads its own ranges.
  * - `data` is the ID as JSON.
  * - `orphaned_at` identifies the first erasure pass since the deletion, if there has been one.
  *
  * The header's `erasureQueueToken` is the fencing token of the last owner that added all deleted actors
- * to the queue. Earlier releases don't maintain the queue, so after such a release was the owner, the
+ * to the queue. After a build without the queue was the owner, the
  * next owner scans all keys once in the background and adds the missing actors.
  */
 

@@ -19,8 +19,8 @@ export interface Header extends Partial<HeaderNotes> {
 }
 
 /**
- * The part of the header that isn't store state. Earlier releases keep only `keysSwapped`, so the
- * other members are absent after one of them was the owner.
+ * The part of the header that isn't store state. Some builds before 0.1.0 keep only `keysSwapped`,
+ * so the other members are absent after one of them was the owner.
  */
 export interface HeaderNotes {
   /**
@@ -40,7 +40,10 @@ export interface HeaderNotes {
   length?: number;
   /** The `doneAt` of the latest erasure that has been applied to the idempotency keys. */
   erasedAt?: number;
-  /** The fencing token of the latest owner whose erasure queue was complete. Earlier releases don't update it. */
+  /**
+   * The fencing token of the latest owner whose erasure queue was complete. Builds without the
+   * queue don't update it.
+   */
   erasureQueueToken?: number | undefined;
   /** How far the actors' clock is ahead of the server's, in milliseconds. */
   clockOffset?: number;

@@ -45,7 +45,10 @@ export async function* scanWakeups(
   }
 }
 
-/** Adds the rows of actors that an earlier release wrote. It never delays a row that a concurrent commit wrote. */
+/**
+ * Adds the rows of actors that were stored without one. It never delays a row that a concurrent
+ * commit wrote.
+ */
 export async function addWakeups({ database, schema, leaseName }: Tables, page: ActorPage) {
   const rows = page.flatMap(([id, actor]) => {
     const time = getWakeTime(actor);

@@ -115,7 +115,7 @@ export class Maintenance {
     for await (const _ of steps) this.#owner.signal.throwIfAborted();
   }
 
-  /** Copies the keys that an earlier release wrote. For shards, `enableShards` has done this. */
+  /** Copies the keys that are only in `entries`. For shards, `enableShards` has done this. */
   async #importKeys({ store, notes }: OwnedState): Promise<void> {
     const { tables } = this.#owner.options;
     if (notes.isIndexed || tables.shard) return;
@@ -131,8 +131,9 @@ export class Maintenance {
   }
 
   /**
-   * Reads every actor once after the machine has changed or an earlier release was the owner. It
-   * migrates the actors that need it, completes the `wakeups` table, and discards unused machine versions.
+   * Reads every actor once after the machine has changed or an owner didn't maintain the header's
+   * notes. It migrates the actors that need it, completes the `wakeups` table, and discards unused
+   * machine versions.
    */
   async #checkActors(): Promise<void> {
     const owner = this.#owner;
