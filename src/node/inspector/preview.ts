@@ -28,11 +28,11 @@ export function createPreview(value: unknown): Json {
 
 /** Previews an object, but keeps the given properties, however much data precedes them. */
 export function createPreviewWith(value: object | undefined, ...keys: string[]): object {
-  const kept = keys.flatMap((key) =>
+  const required = keys.flatMap((key) =>
     key in Object(value) ? [[key, readProperty(value!, key)]] : [],
   );
   const preview = createPreview(value);
-  return { ...(typeof preview === 'object' && preview), ...Object.fromEntries(kept) };
+  return { ...(typeof preview === 'object' && preview), ...Object.fromEntries(required) };
 }
 
 function truncateValue(value: unknown, depth: number, budget: { left: number }): Json {

@@ -4,7 +4,7 @@ import { createServiceApp } from '../../../src/service/http/service-app.ts';
 import { LocalRequests } from '../../../src/service/local-requests.ts';
 import { listen } from '../../../src/transport/http/listen.ts';
 
-/** Starts a node that answers every poll with its name and no changes. */
+/** Starts a node that responds to every poll with its name and no changes. */
 function startNode(node: string, isReady: boolean) {
   const requests = new LocalRequests(node, ({ body }, onReply) =>
     onReply({ type: `${body.type}_ok`, changes: [], node }),

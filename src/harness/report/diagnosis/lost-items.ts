@@ -41,7 +41,7 @@ export function findLostItems({ calls }: CallRecorder, mayOverwrite: boolean): F
   return [createLostUpdateFinding(overwritten), ignoredCasFailures];
 }
 
-/** Returns the failed calls, except those that the node repeated, as it does to wait for a lock. */
+/** Returns the failed calls, except the calls that the node repeated, as it does to wait for a lock. */
 function findLastFailedAttempts(keyCalls: readonly ServiceCall[]): Set<ServiceCall> {
   const attempts = new Map<unknown, ServiceCall>();
   for (const call of keyCalls) {

@@ -169,7 +169,7 @@ function describeRejectedCas({
   const { message, reply } = rejectedCas.call;
   return (
     `${message.dest} rejected ${quote(message.body)} (${String(reply?.text ?? quote(reply))}), and ${node} never replied to the client. ` +
-    'Check whether it stops after a failed cas, or retries one that cannot succeed'
+    'Check whether it stops after a failed cas, or retries a cas that cannot succeed'
   );
 }
 

@@ -8,7 +8,7 @@ import type { RaftStep } from '../steps/step.ts';
 
 /*
  * A follower that missed a migration can return without `previous` or `migrate`. Replaying the log
- * would then give it a wrong state, even if it already stores the entries, so it asks for a
+ * would then give it a wrong state, even if it already stores the entries, so it requests a
  * snapshot. Other followers replay the log, which preserves values that a snapshot would lose.
  */
 
@@ -22,7 +22,7 @@ export function getSavedVersion(step: RaftStep): SavedVersion | undefined {
   return { index, version, ...(migratesFrom !== undefined && { migratesFrom }) };
 }
 
-/** Returns whether this follower lacks the code that leads from its state to the leader's. */
+/** Returns whether this follower is missing the code that converts its state to the leader's. */
 export function lacksMigration({ state, latestService }: RaftStep, saved?: SavedVersion): boolean {
   if (!saved || state.commitIndex >= saved.index) return false;
   const { service: version } = getLogVersions(state, state.commitIndex);
@@ -34,8 +34,9 @@ export function lacksMigration({ state, latestService }: RaftStep, saved?: Saved
 }
 
 /**
- * Returns whether a follower that lacks a migration gets a snapshot. If that would lose a value,
- * the leader lets it replay the log, which is correct if the handlers accept the earlier state.
+ * Returns whether a follower that is missing a migration gets a snapshot. If that would lose a
+ * value, the leader lets it replay the log, which is correct if the handlers accept the earlier
+ * state.
  */
 export function grantSnapshot(
   step: RaftStep,

@@ -43,7 +43,7 @@ export interface LeaderState {
    * waiting to form a batch.
    */
   hasLoneClient: boolean;
-  /** Set once a follower that lacks a migration was denied a snapshot, which would lose a value. */
+  /** Set once a follower that is missing a migration was denied a snapshot, which would lose a value. */
   prefersReplay?: true;
   reads: NumberedQueue<UnconfirmedReads>;
 }

@@ -24,7 +24,7 @@ function eraseFounders() {
 }
 
 describe('an erased founder whose bootstrap only erased former members approved', () => {
-  test('does not elect an added member that lacks an acknowledged write', () => {
+  test('does not elect an added member that is missing an acknowledged write', () => {
     const { play } = eraseFounders();
     play('heal n4', ...campaign('n4'), 'heal n3', ...heartbeats('n3'));
     expect(play('ask n4 read 1', 'settle')).toEqual(['n4 → c1 read_ok value 2']);

@@ -19,7 +19,7 @@ it('a node starts from its checkpoint, even if `migrate` has changed', () => {
   expect(store.getState()).toEqual({ total: 101 });
 });
 
-it('a node replays its log if `initial` gains a property that its checkpoint lacks', () => {
+it('a node replays its log if `initial` gains a property that is not in its checkpoint', () => {
   const store = startMigratedStore();
   const migrate = (state: unknown) => ({ ...toCents.migrate(state), fee: 5 });
   store.restart(defineStore({ total: 0, fee: 5 }, count, { ...toCents, migrate }));

@@ -10,7 +10,7 @@ const effects = {
   'sets a timer': raise({ type: 'lowStock' }, { delay: 1e9 }),
 };
 
-/** Starts a sold-out item, which refuses `reserve`. Every event enables its eventless transition. */
+/** Starts a sold-out item, which rejects `reserve`. Every event enables its eventless transition. */
 async function startItem(actions: unknown) {
   const machine = createMachine({
     context: { stock: 0 },
@@ -23,7 +23,7 @@ async function startItem(actions: unknown) {
 }
 
 test.each(Object.entries(effects))(
-  'a refused event is not taken and creates no actor if an unrelated eventless transition %s',
+  'a rejected event is not taken and creates no actor if an unrelated eventless transition %s',
   async (_, actions) => {
     const fixture = await startItem(actions);
     for (const id of ['tea', 'typo'])
@@ -32,7 +32,7 @@ test.each(Object.entries(effects))(
   },
 );
 
-test('the key of a refused event with effects lasts like the key of a taken event', async () => {
+test('the key of a rejected event with effects lasts like the key of a taken event', async () => {
   const fixture = await startItem(effects.sends);
   const send = (event = reserve) => fixture.send('tea', event, 'k');
   await send();

@@ -54,7 +54,7 @@ export const markAsUnhandled = (
 
 /**
  * Marks the digest of an event that wasn't taken, but whose step had effects. A retry must never
- * repeat them, so the record lasts as long as that of a taken event.
+ * repeat them, so the record lasts as long as the record of a taken event.
  */
 export const markAsIncidental = (digest: string): string =>
   encodeUnhandledDigest(digest, NEVER_EXPIRES);

@@ -14,7 +14,7 @@ import { hasLowerNumber, isVersionNumber, type LineageView } from './lineage.ts'
 
 /*
  * If `migrate` is a table of steps, each actor stores the steps that its data has, and runs only
- * under a module with exactly those steps. Nothing is inferred from what a step returns.
+ * under a module with exactly those steps. Nothing is inferred from a step's result.
  *
  *   Actor   Module                  Result
  *   2       2, 3, 4                 Runs 3, then 4
@@ -130,7 +130,7 @@ function getBaseline(table: MigrationSteps, { formatVersion, own }: LineageView)
   return keys.toSorted(byNumber);
 }
 
-/** Describes the steps that ran for an actor, and those that it only counts as having. */
+/** Describes the steps that ran for an actor, and the steps that it only counts as having. */
 export function describeSteps(
   actor: PersistedActor,
   module: MachineModule | undefined,
