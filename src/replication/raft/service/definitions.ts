@@ -89,7 +89,7 @@ export function withServiceDefaults<R extends Requests, S, P>(
     version,
     previous,
     strictData: rest.strictData === true,
-    migratesFrom: migrate && previous?.version,
+    migratesFrom: migrate ? previous?.version : undefined,
     hasCustomSave: rest.save !== undefined,
     hasCustomRestore: rest.restore !== undefined,
     restore: (json, shape) =>

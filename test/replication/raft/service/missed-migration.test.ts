@@ -78,3 +78,8 @@ it('a follower without `previous` replays the log if a snapshot would lose a val
   write('date');
   expect(returnWith(withoutPrevious)).toEqual({ total: 1, at: new Date(5) });
 });
+
+it.each([null, false])('`migrate: %s` gives the leader no migration to announce', (migrate) => {
+  const { service } = defineStore(initial, put, { version: 2, migrate } as never);
+  expect(service.migratesFrom).toBeUndefined();
+});
