@@ -18,7 +18,7 @@ export async function withAnySignal<T>(
   const call = new AbortController();
   for (const signal of signals) {
     callsBySignal.set(signal, (callsBySignal.get(signal) ?? new Set()).add(call));
-    signal.addEventListener('abort', abortCalls);
+    signal.addEventListener?.('abort', abortCalls); // A test's stub may have only `aborted`.
   }
   try {
     return await run(call.signal);
@@ -26,7 +26,7 @@ export async function withAnySignal<T>(
     for (const signal of signals) {
       const calls = callsBySignal.get(signal);
       calls?.delete(call);
-      if (calls?.size === 0) signal.removeEventListener('abort', abortCalls);
+      if (calls?.size === 0) signal.removeEventListener?.('abort', abortCalls);
     }
   }
 }

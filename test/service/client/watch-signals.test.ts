@@ -31,9 +31,11 @@ test('a shared signal aborts every waitFor, even after another one has finished'
   expect(await Promise.all(waiting)).toEqual(['canceled', 'canceled']);
 });
 
-test('waitFor accepts a polyfilled signal without throwIfAborted', async () => {
+test.each([
+  ['throwIfAborted', Object.assign(new EventTarget(), { aborted: false })],
+  ['addEventListener', { aborted: false }],
+])('waitFor accepts a signal without %s', async (_, signal) => {
   const carts = await start(cart);
   await carts.start('1');
-  const signal = Object.assign(new EventTarget(), { aborted: false });
   expect(await carts.waitFor('1', 'open', { signal })).toMatchObject({ value: 'open' });
 });
