@@ -22,9 +22,9 @@ export function grow(cluster: WalkCluster): void {
     cluster.runIdle(20);
     checkRecovery(cluster);
   };
-  const keptCount = random.pick([1, 2]);
-  for (let count = 0; count <= keptCount; count++) change('add', startSpareNode(cluster).id);
-  for (const id of random.shuffle(founders).slice(keptCount)) change('remove', id);
+  const remainingCount = random.pick([1, 2]);
+  for (let count = 0; count <= remainingCount; count++) change('add', startSpareNode(cluster).id);
+  for (const id of random.shuffle(founders).slice(remainingCount)) change('remove', id);
   // Once a founder has rejoined, the log has an epoch for it, which hides some bugs.
   if (cluster.chance(0.5)) eraseFounders(cluster);
 }
@@ -38,10 +38,11 @@ export function eraseFounders(cluster: WalkCluster): void {
   checkRecovery(cluster);
   const members = getMembers(nodes);
   const founders = nodes.filter(({ outdatedNodeIds }) => outdatedNodeIds);
-  const kept = founders.filter((node) => members.includes(node));
-  const added = members.filter((node) => !kept.includes(node));
-  if (kept.length >= added.length || !faults.happens('erased founders')) return;
-  if (kept.length === 1 && cluster.chance(0.7)) eraseInTurn(cluster, founders, kept[0]!, added);
+  const remaining = founders.filter((node) => members.includes(node));
+  const added = members.filter((node) => !remaining.includes(node));
+  if (remaining.length >= added.length || !faults.happens('erased founders')) return;
+  if (remaining.length === 1 && cluster.chance(0.7))
+    eraseInTurn(cluster, founders, remaining[0]!, added);
   else eraseTogether(cluster, founders, added);
   cluster.heal();
   checkRecovery(cluster);

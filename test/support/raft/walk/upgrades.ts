@@ -55,7 +55,7 @@ function migrateWithoutMember(cluster: WalkCluster, last: WalkNode): boolean {
   cluster.runLoad(1000);
   checkProgress(cluster, running);
   const hasMissed = running.every(hasMigrated) && faults.happens('missed migration');
-  // Without `previous`, a node refuses to load a snapshot from before the migration.
+  // Without `previous`, a node rejects to load a snapshot from before the migration.
   if (hasMissed && !absent.disk?.snapshot) {
     absent.release = Release.withoutPrevious;
     for (const node of nodes) node.images = [];
