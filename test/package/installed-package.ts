@@ -1,33 +1,35 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createOncePerRun } from '../support/run-cache.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-/** Packs the current build into `folder` and returns the path of the tarball. */
-export function packPackage(folder: string): string {
+function pack(folder: string): void {
   // Skip `prepack`, which would rebuild `dist` while other tests are using it.
-  const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder];
-  return join(folder, execFileSync('npm', pack, { cwd: root, encoding: 'utf8' }).trim());
+  const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder];
+  execFileSync('npm', args, { cwd: root });
+}
+
+/** Puts a tarball of the current build in `folder`, and returns its path. */
+export function packPackage(folder: string): string {
+  const packed = createOncePerRun('tarball', pack);
+  cpSync(packed, folder, { recursive: true });
+  return join(folder, readdirSync(packed)[0]!);
 }
 
 /**
- * Packs the current build and installs the tarball in a new temporary directory.
+ * Installs a tarball of the current build in a new temporary directory.
  *
  * @param flags Additional flags for `npm install`.
  * @returns The directory. The caller must remove it.
  */
 export function installPackage(...flags: string[]): string {
+  const args = ['install', '--prefer-offline', '--no-audit', '--loglevel=error', ...flags];
+  const install = (cwd: string) => execFileSync('npm', [...args, packPackage(cwd)], { cwd });
   const folder = mkdtempSync(join(tmpdir(), 'package-'));
-  const install = [
-    'install',
-    '--prefer-offline',
-    '--no-audit',
-    '--loglevel=error',
-    ...flags,
-    packPackage(folder),
-  ];
-  execFileSync('npm', install, { cwd: folder });
+  if (flags.length > 0) install(folder);
+  else execFileSync('cp', ['-a', `${createOncePerRun('installation', install)}/.`, folder]);
   return folder;
 }
