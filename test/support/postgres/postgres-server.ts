@@ -8,8 +8,14 @@ import { promisify } from 'node:util';
 import pg from 'pg';
 import { waitUntil } from '../wait-until.ts';
 import { findFreePort } from '../free-port.ts';
+import { createOncePerRun } from '../run-cache.ts';
 
 const DEBIAN_ROOT = '/usr/lib/postgresql';
+
+const INITDB_ARGS =
+  '-D data -U postgres -E UTF8 --no-locale --no-sync --auth-local=trust --auth-host=scram-sha-256'.split(
+    ' ',
+  );
 
 /** When the tests run as root, the server's user cannot enter the test run's private temporary directory. */
 const TEMPORARY_ROOT = process.getuid?.() === 0 ? '/tmp' : tmpdir();
@@ -62,9 +68,7 @@ export class PostgresServer {
   /** `root` is the directory in which the server's directory is created. */
   static async start({ fsync = false, root = TEMPORARY_ROOT } = {}): Promise<PostgresServer> {
     const server = new PostgresServer(await findFreePort(), fsync, root);
-    const options = '-D data -U postgres -E UTF8 --no-locale --no-sync';
-    const authentication = '--auth-local=trust --auth-host=scram-sha-256';
-    await server.#run(getProgram('initdb'), `${options} ${authentication}`.split(' '));
+    await server.#createDatabase();
     await server.resume();
     await server.query(`CREATE ROLE app LOGIN PASSWORD 'app-secret'`);
     await server.query('GRANT CREATE ON DATABASE postgres TO app');
@@ -169,6 +173,17 @@ export class PostgresServer {
     await this.query(`ALTER SYSTEM SET ${name} = '${value}'`);
     await this.query('SELECT pg_reload_conf()');
     await waitUntil(async () => (await this.query(`SHOW ${name}`))[0]?.[name] === value);
+  }
+
+  /** In a Jest run, servers copy one empty database, which is much faster than `initdb`. */
+  async #createDatabase(): Promise<void> {
+    const initialize = () => execFileSync(getProgram('initdb'), INITDB_ARGS, this.#spawnOptions);
+    if (!process.env['JEST_WORKER_ID']) return void initialize();
+    const template = createOncePerRun('database', (directory) => {
+      initialize();
+      execFileSync('mv', [join(this.#directory, 'data'), directory]);
+    });
+    await promisify(execFile)('cp', ['-a', join(template, 'data'), this.#directory]);
   }
 
   async #run(program: string, args: string[]): Promise<void> {
