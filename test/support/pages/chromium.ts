@@ -3,6 +3,7 @@ import { type Browser, chromium } from 'playwright-core';
 
 const candidates = [
   process.env.CHROMIUM_BIN ?? '',
+  '/usr/bin/chromium-headless-shell', // It opens pages with less CPU time than the full browser.
   '/usr/bin/chromium',
   '/usr/bin/chromium-browser',
   '/usr/bin/google-chrome',
