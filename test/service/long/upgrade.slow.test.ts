@@ -5,7 +5,7 @@ import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { LiveCluster } from './cluster.ts';
 import { findLinearizabilityViolations, MAX_PAUSE_MS, startRegisterLoad } from './load.ts';
 
-const service = join(import.meta.dirname, 'kv.ts');
+const source = join(import.meta.dirname, 'kv.ts');
 
 describeOnNats('a cluster under load', () => {
   const cli = createCliRunner();
@@ -13,6 +13,9 @@ describeOnNats('a cluster under load', () => {
   afterAll(() => cluster.end());
 
   test('stays linearizable through an upgrade and membership changes, and its backup restores a new cluster', async () => {
+    // Otherwise, each of the 12 processes would bundle the module.
+    const service = join(cli.folder, 'kv');
+    expect(await cli.run(['build', source, '-o', service])).toMatchObject({ status: 0 });
     cluster = await LiveCluster.begin('years');
     const clusterArgs = ['--nats', cluster.server.url, '--cluster', cluster.name];
     const run = async (...args: string[]) => {
