@@ -52,7 +52,7 @@ function checkPolling(server: object, onDone: object, bounds: Partial<Bounds> = 
         },
       },
       finished: {},
-      bad: {},
+      bad: { on: { poll: { actions: answer } } }, // Otherwise, n0 would retry forever.
     },
   } as never);
   return modelCheckMachine(machine, 'echo', { nodeCount: 2, operations: 0, ...bounds }, view);
