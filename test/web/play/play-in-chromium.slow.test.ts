@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
@@ -29,7 +29,11 @@ describeInChromium('the player in Chromium', () => {
     return opened;
   };
   const build = async (node: string, workload: string, ...flags: string[]) => {
-    const [file, bin] = [join(cli.folder, `${node}.html`), join(machines, node, `${node}.ts`)];
+    const [file, bin] = [
+      join(cli.folder, `${node}${flags.join('')}.html`),
+      join(machines, node, `${node}.ts`),
+    ];
+    if (existsSync(file)) return pathToFileURL(file).href;
     const { stderr } = await cli.run(['play', '-w', workload, '--bin', bin, '-o', file, ...flags]);
     expect(stderr).toBe('');
     return pathToFileURL(file).href;
@@ -390,7 +394,7 @@ describeInChromium('the player in Chromium', () => {
   it('replays a failure that explore found', async () => {
     const bin = join(machines, 'simple-gossip/simple-gossip.ts');
     const subject = ['-w', 'broadcast', '--bin', bin, '--node-count', '3', '--rate', '20'];
-    const faults = ['--nemesis', 'kill', '--kill-nodes', '3', '--time-limit', '5'];
+    const faults = ['--nemesis', 'kill', '--kill-nodes', '3', '--time-limit', '2', '--jobs', '1'];
     const exploration = await cli.run([
       'explore',
       '--runs',
