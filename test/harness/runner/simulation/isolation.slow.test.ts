@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { createCliRunner, cliBin } from '../../../support/processes/cli-runner.ts';
-import { some } from '../../../support/runs.ts';
+import { isThorough, some } from '../../../support/runs.ts';
 
 const cli = createCliRunner();
 
@@ -79,14 +79,14 @@ beforeAll(async () => {
 const places = ['module variable', 'package', 'context', 'closure', 'static field'];
 
 describe.each(some(places, 2))('with state in a %s', (place) => {
+  const commands = ['test --simulate', 'explore --runs 3 --jobs 1 --shrink-time 0.1'];
+  // Real processes share nothing, so one place is enough to confirm the expected verdicts.
+  if (isThorough || place === places[0]) commands.push('test');
+
   describe.each(faults)('and a $fault.kind', ({ workload, seconds, fault }) => {
     async function getVerdicts(isBuggy: boolean) {
       const verdicts = [];
-      for (const command of [
-        'test',
-        'test --simulate',
-        'explore --runs 3 --jobs 1 --shrink-time 0.1',
-      ]) {
+      for (const command of commands) {
         const { stdout, stderr } = await cli.runShell(
           `PLACE='${place}' IS_BUGGY=${isBuggy} '${cliBin}' ${command} -w ${workload} --bin ../counter --schedule ../${fault.kind}.json ` +
             `--node-count 2 --time-limit ${seconds} --rate 30 --seed 1 ${workload === 'g-counter' ? '--quiet-time 2' : ''}`,
@@ -99,8 +99,8 @@ describe.each(some(places, 2))('with state in a %s', (place) => {
 
     it('processes, --simulate, and explore accept the correct node and reject the buggy one', async () => {
       expect(await Promise.all([false, true].map(getVerdicts))).toEqual([
-        ['VALID', 'VALID', 'VALID'],
-        ['INVALID', 'INVALID', 'INVALID'],
+        commands.map(() => 'VALID'),
+        commands.map(() => 'INVALID'),
       ]);
     });
   });
