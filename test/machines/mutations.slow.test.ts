@@ -49,7 +49,7 @@ describe('the node models', () => {
 describe('the model test next to a node', () => {
   const modeled = faults.filter(({ isInModel, breaks }) => isInModel && !(breaks in models));
 
-  it.each(some(modeled, 2))('detects the injected bug "$feature" in $breaks', (fault) => {
+  it.each(some(modeled, 1))('detects the injected bug "$feature" in $breaks', (fault) => {
     const directory = join('machines', fault.breaks);
     // The copy has no `.test.ts` suffix, so only the Jest process below collects it.
     const testFile = join(createMutant(fault, 'model'), directory, 'model.ts');

@@ -66,7 +66,7 @@ describe('real processes', () => {
     expect(await runWorkload(row)).toMatch(/^VALID/m);
   });
 
-  it.concurrent.each(rows.filter((row, index) => !isBuilt(row) && (isThorough || index % 4 === 0)))(
+  it.concurrent.each(rows.filter((row, index) => !isBuilt(row) && (isThorough || index % 8 === 0)))(
     '$name passes its workload',
     async (row) => {
       expect(await runWorkload(row)).toMatch(/^VALID/m);
@@ -81,7 +81,7 @@ const checkedRows = [
   ]),
 ];
 
-it.each(checkedRows.slice(0, runs(2, Infinity)))(
+it.each(checkedRows.slice(0, runs(1, Infinity)))(
   'verify saves a test and prints a replay command for the bug in: $name',
   async (row) => {
     const project = writeProject(row, true);
@@ -117,11 +117,16 @@ it.each(isThorough ? rows : [getRow('cycle')])('diagram draws $name as SVG', asy
 const describeInChromium = chromiumPath ? describe : describe.skip;
 
 describeInChromium('the player page', () => {
-  it.each([
-    ['promise', false, 'ask+n0+echo+7', 'n0 replies echo_ok 7'],
-    ['node options', true, 'pass+800', 'a node failed'],
-    ['cycle', true, 'pass+800', 'a node failed'],
-  ])('runs the node that uses: %s', async (name, isBuggy, step, text) => {
+  it.each(
+    some(
+      [
+        ['promise', false, 'ask+n0+echo+7', 'n0 replies echo_ok 7'],
+        ['node options', true, 'pass+800', 'a node failed'],
+        ['cycle', true, 'pass+800', 'a node failed'],
+      ],
+      2,
+    ),
+  )('runs the node that uses: %s', async (name, isBuggy, step, text) => {
     const row = getRow(name);
     const project = writeProject(row, isBuggy);
     const flags = toFlags({ workload: 'echo', bin: 'node.ts', output: 'page.html' });

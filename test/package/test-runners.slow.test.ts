@@ -4,6 +4,7 @@ import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { testRunners } from '../../src/cli/commands/nodes/test-runners.ts';
+import { some } from '../support/runs.ts';
 import { installPackage } from './installed-package.ts';
 
 const folder = installPackage('jest@30.5.2', 'vitest@3', 'vite@7');
@@ -122,12 +123,17 @@ it('explore generates a test that fails for a bug in a module variable, and pass
   expect(run('npx vitest run ids.test.ts')).toMatchObject({ status: 0 });
 });
 
-it.each([
-  ['jest', 'jest', 'before'],
-  ['jest', 'jest', 'after'],
-  ['vitest', 'vi', 'before'],
-  ['vitest', 'vi', 'after'],
-] as const)(
+it.each(
+  some(
+    [
+      ['jest', 'jest', 'before'],
+      ['vitest', 'vi', 'after'],
+      ['jest', 'jest', 'after'],
+      ['vitest', 'vi', 'before'],
+    ] as const,
+    2,
+  ),
+)(
   'serve() and a later startNode() work in %s with %s.useFakeTimers() %s the call',
   (runner, api, when) => {
     const { module, command } = testRunners[runner];

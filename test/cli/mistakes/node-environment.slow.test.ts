@@ -184,7 +184,7 @@ it.each([
           undefined,
         ],
       ],
-      3,
+      2,
     ),
   )('warns exactly if the page cannot start: %s', async (code, cause) => {
     writeNode(code, 'console.log(end);');
@@ -245,13 +245,18 @@ it('build reports the first error of a module that cannot be loaded twice', asyn
   expect((await cli.run(['build', 'node.ts', '-o', 'built'])).stderr).toContain('no API key');
 });
 
-it.each([
-  ['ulimit -n 160;', `import fs from 'node:fs'; fs.openSync('log', 'a');`],
-  [
-    'NODE_OPTIONS=--max-old-space-size=1500',
-    `const table = Array(1_250_000).fill(0.5); process.on('exit', () => table);`,
-  ],
-])('simulated nodes share their module before its copies exceed %s', async (limit, code) => {
+it.each(
+  some(
+    [
+      ['ulimit -n 160;', `import fs from 'node:fs'; fs.openSync('log', 'a');`],
+      [
+        'NODE_OPTIONS=--max-old-space-size=1500',
+        `const table = Array(1_250_000).fill(0.5); process.on('exit', () => table);`,
+      ],
+    ],
+    1,
+  ),
+)('simulated nodes share their module before its copies exceed %s', async (limit, code) => {
   writeNode(code);
   const flags = '-w echo --bin node.ts --node-count 25 --time-limit 1 --test-count 8 --seed 1';
   expect(await cli.runShell(`${limit} '${cliBin}' test --simulate ${flags}`)).toMatchObject({

@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
 import { createCliRunner, cliBin } from '../../support/processes/cli-runner.ts';
+import { some } from '../../support/runs.ts';
 
 const cli = createCliRunner();
 const echo = readFileSync(join(import.meta.dirname, '../../../machines/echo/echo.ts'), 'utf8');
@@ -97,7 +98,7 @@ it('maelstate test --watch ignores an imported JSON file that the node writes', 
   expect((await end).stdout).toMatch(/^VALID .*\n$/);
 });
 
-it.each(['out', 'lib', 'lib/setup.ts'])(
+it.each(some(['out', 'lib', 'lib/setup.ts'], 1))(
   'maelstate test --watch reruns the test when %s is deleted and restored',
   async (deleted) => {
     const project = `deleted-${deleted.replace('/', '-')}`;

@@ -280,15 +280,20 @@ export function createPageScenarios(cli: ReturnType<typeof createCliRunner>): Pa
         yield;
       },
     },
-    createDiagramScenario('an order', 'order.ts'),
-    createDiagramScenario('Raft', `${root}/machines/lin-kv/lin-kv.ts`),
-    createDiagramScenario(
-      'Raft for a slide',
-      `${root}/machines/lin-kv/lin-kv.ts`,
-      '--brief',
-      '--only',
-      'follower,candidate,leader',
+    ...some(
+      [
+        createDiagramScenario('an order', 'order.ts'),
+        createDiagramScenario('Raft', `${root}/machines/lin-kv/lin-kv.ts`),
+        createDiagramScenario(
+          'Raft for a slide',
+          `${root}/machines/lin-kv/lin-kv.ts`,
+          '--brief',
+          '--only',
+          'follower,candidate,leader',
+        ),
+        createDiagramScenario('gossip', `${root}/machines/broadcast/broadcast.ts`),
+      ],
+      1,
     ),
-    createDiagramScenario('gossip', `${root}/machines/broadcast/broadcast.ts`),
   ];
 }

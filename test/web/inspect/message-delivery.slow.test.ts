@@ -84,7 +84,7 @@ async function record([workload, bin]: readonly [string, string], flags: string)
 describe('the inspector shows the messages that the journal has as delivered and lost', () => {
   describe.each(['one-way messages', 'rpc', 'call'] as const)('for %s', (kind) => {
     it.concurrent.each(
-      some(['--simulate', `--simulate ${partitions}`, `--simulate --latency 100 ${partitions}`], 2),
+      some([`--simulate ${partitions}`, '--simulate', `--simulate --latency 100 ${partitions}`], 1),
     )('with %s', async (flags) => {
       const { shown, expected, hasLoss } = await record(nodes[kind], flags);
       expect(shown).toEqual(expected);
