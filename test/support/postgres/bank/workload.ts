@@ -3,14 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { draw, seeded } from 'maelstate';
 import { waitUntil } from '../../wait-until.ts';
-import { runs } from '../../runs.ts';
 import type { Deployment, HttpResult, ServiceProcess } from './deployment.ts';
 import { Watcher } from './watcher.ts';
 
 const ACCOUNTS = ['ann', 'bob', 'cy', 'di'];
-
-/** The clients run during every wait, so their pace determines most of a test's CPU time. */
-const PAUSE_MS = runs(300, 100);
+const PAUSE_MS = 100;
 
 /** Every other error status guarantees that the request had no effect. 0 stands for no response. */
 export const UNKNOWN_STATUSES = [0, 500, 504];
