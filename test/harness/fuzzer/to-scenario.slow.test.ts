@@ -17,7 +17,6 @@ import {
   type GivenOptions,
   resolveTestWorkload,
 } from '../../../src/harness/runner/test-options.ts';
-import { runs } from '../../support/runs.ts';
 
 const program = (toNodeDefinition(gossip) as NodeDefinition).create({});
 const sendOnceProgram = (toNodeDefinition(tellOnce) as NodeDefinition).create({});
@@ -84,7 +83,7 @@ describe('convertFailureToScenario', () => {
     const service = { ...linKv.service, isRead: () => false, isStaleRead: isRead };
     const stale = { ...linKv.create({}), machine: fast(createRaftMachine(service)) };
     const load = { workload: 'lin-kv', concurrency: 6, rate: 100, latency: 10 };
-    const options = completeOptions({ ...load, nodeCount: 3, timeLimit: runs(1, 2), seed: 3 });
+    const options = completeOptions({ ...load, nodeCount: 3, timeLimit: 2, seed: 3 });
     const choices = (await convertFailureToScenario(options, stale)) ?? [];
     expect(choices.length).toBeGreaterThan(0);
     expect(choices.length).toBeLessThanOrEqual(25);
