@@ -3,6 +3,15 @@ import { dirname, join, normalize } from 'node:path';
 
 const ROOT_PAGES = ['README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md'];
 
+/** Skips hidden directories, which tests create and delete while the site is built. */
+function listMarkdownFiles(root: string, directory: string): string[] {
+  return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) return entry.name.startsWith('.') ? [] : listMarkdownFiles(root, path);
+    return path.endsWith('.md') ? [path] : [];
+  });
+}
+
 /**
  * Reads the repository's Markdown files, from which the site is built, and resolves their links.
  */
@@ -14,9 +23,7 @@ export class Repository {
   constructor(root: string) {
     this.#root = root;
     const markdownFiles = ['docs', 'machines', 'src', 'test'].flatMap((directory) =>
-      readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' })
-        .filter((name) => name.endsWith('.md'))
-        .map((name) => join(directory, name)),
+      listMarkdownFiles(root, directory),
     );
     const siteOnly = /^src\/site\/(?!README)/; // Pages that exist only on the site.
     this.markdownPaths = [...ROOT_PAGES, ...markdownFiles]
