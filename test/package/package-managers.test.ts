@@ -30,8 +30,9 @@ test.each(['pnpm', 'yarn'])(
 test('new keeps suggesting npx if npx starts a copy that pnpm installed', () => {
   const cwd = join(folder, 'mixed');
   const copy = join(cwd, 'node_modules/.pnpm/maelstate');
+  const filter = (path: string) => path !== join(root, 'dist/site'); // Another test rebuilds it.
   for (const part of ['package.json', 'bin/maelstate', 'dist'])
-    cpSync(join(root, part), join(copy, part), { recursive: true });
+    cpSync(join(root, part), join(copy, part), { recursive: true, filter });
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   symlinkSync(copy, join(cwd, 'node_modules/maelstate'));
   const env = { npm_config_user_agent: 'npm/11.0.0' };
