@@ -97,7 +97,7 @@ describe.each(some(places, 2))('with state in a %s', (place) => {
       return verdicts;
     }
 
-    it('processes, --simulate, and explore accept the correct node and reject the buggy one', async () => {
+    it('every command accepts the correct node and rejects the buggy one', async () => {
       expect(await Promise.all([false, true].map(getVerdicts))).toEqual([
         commands.map(() => 'VALID'),
         commands.map(() => 'INVALID'),
