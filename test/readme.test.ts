@@ -1,4 +1,3 @@
-import { execSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
@@ -50,21 +49,6 @@ it('docs/README.md links to every page in docs/, except for the API pages', () =
     (page) => !listed.includes(page) && !/^docs\/(README\.md|reference\/api\/)/.test(page),
   );
   expect(unlisted).toEqual([]);
-});
-
-it('the npm package contains every file that its user guides link to', () => {
-  const command = 'npm pack --dry-run --json --ignore-scripts 2>/dev/null';
-  // npm 12 prints an object by package name, and earlier versions print an array.
-  const [{ files }] = Object.values<any>(
-    JSON.parse(execSync(command, { cwd: root, encoding: 'utf8' })),
-  );
-  const packed: string[] = files.map(({ path }: { path: string }) => path);
-  const guides = packed.filter((path) =>
-    /^(README|machines\/.*|docs\/(tutorials|how-to)\/.*)\.md$/.test(path),
-  );
-  const isMissing = (path: string) => packed.every((file) => !`${file}/`.startsWith(`${path}/`));
-  const missing = guides.flatMap((page) => parseLinks(page, readPage(page)).filter(isMissing));
-  expect([guides.length > 20, missing]).toEqual([true, []]);
 });
 
 /**

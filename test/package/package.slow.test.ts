@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
 import { readInspectorUrl } from '../support/processes/inspector-url.ts';
@@ -110,16 +110,24 @@ describe('the installed package', () => {
     expect(folder.read('mine').length / bundledSize).toBeCloseTo(1, 1);
   });
 
+  it('contains every file that its user guides link to', () => {
+    const folder = join(installed, 'node_modules/maelstate');
+    const guides = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) =>
+      /^(README|machines\/.*|docs\/(tutorials|how-to)\/.*)\.md$/.test(path),
+    );
+    const links = guides.flatMap((page) =>
+      parseLinks(page, readFileSync(join(folder, page), 'utf8')),
+    );
+    expect(guides.length).toBeGreaterThan(20);
+    expect(links.filter((path) => !existsSync(join(folder, path)))).toEqual([]);
+  });
+
   it('contains the documentation, examples, and engine sources, but no other sources', () => {
     const packagedFiles = readdirSync(join(installed, 'node_modules/maelstate'), {
       recursive: true,
       encoding: 'utf8',
     });
     expect(packagedFiles).toEqual(expect.arrayContaining(['README.md', 'CHANGELOG.md', 'LICENSE']));
-    for (const page of ['README.md', 'docs/tutorials/gossip-glomers.md']) {
-      const links = parseLinks(page, readFileSync(join(root, page), 'utf8'));
-      expect(links.filter((path) => !packagedFiles.includes(path))).toEqual([]);
-    }
     const sources = packagedFiles.filter((file) => /\.tsx?$/.test(file) && !file.endsWith('.d.ts'));
     expect(sources).toContain('src/replication/raft/machine.ts');
     const isShipped =
