@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, jest, test } from '@jest/globals';
@@ -19,7 +20,11 @@ function createTracked(): object {
 /** Returns each tracked object, or `undefined` in its place if it was freed. */
 async function takeTracked(): Promise<unknown[]> {
   await flushPromises();
-  collectGarbage();
+  // V8 can hold an unreachable object briefly, such as while it optimizes a closure. A leak stays.
+  for (let attempt = 0; attempt < 10 && tracked.some((reference) => reference.deref()); attempt++) {
+    await delay(10 * attempt);
+    collectGarbage();
+  }
   return tracked.splice(0).map((reference) => reference.deref());
 }
 
