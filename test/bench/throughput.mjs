@@ -1,6 +1,6 @@
 // `npm run bench -- throughput` measures a node's throughput and startup time against plain Node.js
 // nodes, and against another built checkout if BENCH_CONTROL is set.
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { resolve as resolvePath } from 'node:path';
@@ -219,6 +219,23 @@ async function benchThroughput() {
   }
 }
 
+async function benchInterpreter() {
+  const unaccelerated = path('../../node_modules/.cache/bench/unaccelerated.cjs');
+  execFileSync(path('../../bin/maelstate'), [
+    'build',
+    path('nodes/unaccelerated.ts'),
+    '-o',
+    unaccelerated,
+  ]);
+  const measureCpu = (file) => async () =>
+    (await run(file, loads['broadcasts only, single node'], CORES['one core'])).cpu;
+  const { fast, xstate } = await alternate(
+    { fast: measureCpu(nodes['bin/broadcast']), xstate: measureCpu(unaccelerated) },
+    ROUNDS,
+  );
+  print(`\nCPU time with the fast interpreter, XState's = 1: ${formatRatio(fast, xstate)}`);
+}
+
 async function benchStartup() {
   print('\nStartup: from spawn to init_ok');
   const measured = await alternate(
@@ -240,4 +257,5 @@ print(
   `Median of ${ROUNDS} alternating rounds; Node.js ${process.version}, ${cpus().length} × ${cpus()[0].model.trim()}`,
 );
 await benchThroughput();
+await benchInterpreter();
 await benchStartup();
