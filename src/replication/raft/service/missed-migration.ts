@@ -23,10 +23,7 @@ export function getSavedVersion(step: RaftStep): SavedVersion | undefined {
 }
 
 /** Returns whether this follower is missing the code that converts its state to the leader's. */
-export function isMissingMigration(
-  { state, latestService }: RaftStep,
-  saved?: SavedVersion,
-): boolean {
+export function lacksMigration({ state, latestService }: RaftStep, saved?: SavedVersion): boolean {
   if (!saved || state.commitIndex >= saved.index) return false;
   const { service: version } = getLogVersions(state, state.commitIndex);
   if (version >= saved.version) return false;
