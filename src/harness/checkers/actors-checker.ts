@@ -25,7 +25,7 @@ interface Audit {
   replayed?: object;
   overdueMs: number;
   /**
-   * All states and timers of the machine (`places`) and those that the actor reached. A file built
+   * The machine's states and timers (`places`), and the places that the actor reached. A file built
    * before 0.1.0 can omit both.
    */
   places?: string[];
