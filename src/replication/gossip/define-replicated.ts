@@ -3,7 +3,8 @@ import { fast } from 'maelstate/fast';
 import { MAX_TIMER_DELAY_MS } from '../../node/wire/timer-limit.ts';
 import { createGossipMigrations } from './migrations.ts';
 import type { CommandOf, Reply, Requests } from '../raft/service.ts';
-import { createGossipMachine, type GossipContext } from './gossip.ts';
+import type { GossipContext } from './context.ts';
+import { createGossipMachine } from './gossip.ts';
 import { gossipMessages } from './messages.ts';
 import type { ReplicatedValue } from './replicated-values.ts';
 

@@ -5,7 +5,7 @@ import {
   createLinkState,
   type LinkState,
   receiveGossip,
-} from '../../../src/replication/gossip/link-state.ts';
+} from '../../../src/replication/gossip/link/link-state.ts';
 import { emptySetLog } from '../../../src/replication/gossip/crdts/entry-log.ts';
 
 const log = emptySetLog.merge([{ origin: 'n0:1', upTo: 2, values: [7, 8] }]);

@@ -2,10 +2,10 @@ import { defineNode, type NodeDefinition, type RequestEvent, responseTo } from '
 import { type AnyStateMachine, assign, createMachine, enqueueActions } from 'xstate';
 import broadcast from '../../../machines/broadcast/broadcast.ts';
 import gCounter from '../../../machines/g-counter/g-counter.ts';
-import type { GossipContext } from '../../../src/replication/gossip/gossip.ts';
-import { link } from '../../../src/replication/gossip/link.ts';
+import type { GossipContext } from '../../../src/replication/gossip/context.ts';
+import { link } from '../../../src/replication/gossip/link/link.ts';
 import type { GossipBody } from '../../../src/replication/gossip/messages.ts';
-import { receiveGossip, type LinkState } from '../../../src/replication/gossip/link-state.ts';
+import { receiveGossip, type LinkState } from '../../../src/replication/gossip/link/link-state.ts';
 import { appendToLog } from '../../../src/replication/gossip/log-storage.ts';
 import type { CounterLog } from '../../../src/replication/gossip/crdts/counter-log.ts';
 import { override } from '../override.ts';

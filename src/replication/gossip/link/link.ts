@@ -1,7 +1,7 @@
 import type { SendEvent } from 'maelstate';
 import { assertEvent, assign, enqueueActions, sendParent, setup } from 'xstate';
-import type { ReplicatedLog } from './crdts/replicated-log.ts';
-import type { GossipBody } from './messages.ts';
+import type { ReplicatedLog } from '../crdts/replicated-log.ts';
+import type { GossipBody } from '../messages.ts';
 import {
   createLinkState,
   getSendTime,

@@ -1,7 +1,7 @@
 import type { EndpointId, Json } from 'maelstate';
-import { advanceVersion, type ReplicatedLog, type VersionVector } from './crdts/replicated-log.ts';
-import type { GossipBody } from './messages.ts';
-import { computeGossipTiming } from './timing.ts';
+import { advanceVersion, type ReplicatedLog, type VersionVector } from '../crdts/replicated-log.ts';
+import type { GossipBody } from '../messages.ts';
+import { computeGossipTiming } from '../timing.ts';
 
 /** Approximate maximum number of entries per message. The rest are sent after the peer responds. */
 const MAX_ENTRIES_PER_MESSAGE = 10_000;

@@ -1,0 +1,96 @@
+import { type RequestEvent, responseTo } from 'maelstate';
+import { enqueueActions } from 'xstate';
+import { callHandler, discardPromise, HandlerFailure } from '../call-handler.ts';
+import type { Requests } from '../raft/service.ts';
+import type { Enqueue, GossipContext } from './context.ts';
+import { appendToLog } from './log-storage.ts';
+import type { ReplicatedValue } from './replicated-values.ts';
+import { applyStoreResult } from './update-log.ts';
+
+type Handler = (value: any, request: any) => { change?: unknown; reply: object };
+
+/** An `AvailableService` with a required name and without its type parameters. */
+export interface NamedService {
+  name: string;
+  strictData?: boolean;
+  requests: Requests;
+  value: ReplicatedValue<any, any>;
+  isRead?(request: object): boolean;
+  answer: Record<string, Handler>;
+}
+
+/**
+ * Warns once for each handler that returns a promise. This isn't an error, because an async handler
+ * works if it has no change or reply fields.
+ */
+function warnAboutPromise(
+  { asyncTypes = [] }: GossipContext,
+  type: string,
+  enqueue: Enqueue,
+): void {
+  if (asyncTypes.includes(type)) return;
+  enqueue.assign({ asyncTypes: [...asyncTypes, type] });
+  const text = `answer.${type} returned a promise, so its change, reply fields, and errors are ignored. Make the handler synchronous. With \`strictData\`, such requests fail.`;
+  enqueue.emit({ type: 'log', text, level: 'warning' });
+}
+
+/**
+ * Serves a read immediately from the synced log. For other requests, stores the change and defers
+ * the reply until the change is on disk. If the service's code throws, nothing is stored or sent.
+ */
+function answerRequest(
+  { value, isRead, strictData }: NamedService,
+  handler: Handler,
+  context: GossipContext,
+  event: RequestEvent,
+  enqueue: Enqueue,
+): void {
+  const { log, ahead, origin } = context;
+  const { type, body } = event;
+  const isReadOnly = isRead?.(body);
+  // A write sees unsynced entries. This is safe because its reply waits until they are synced.
+  const result = handler(value.valueOf(isReadOnly ? log : ahead), body);
+  if (result === undefined || result === null)
+    throw new TypeError(`answer.${type} must return { change, reply }, but returned ${result}`);
+  if (discardPromise(result)) {
+    if (strictData === true)
+      throw new TypeError(`strictData: answer.${type} returned a promise. Make it synchronous.`);
+    warnAboutPromise(context, type, enqueue);
+  }
+  const { change, reply } = result;
+  if (isReadOnly) return enqueue.emit(responseTo(event, reply));
+  const entry = change === undefined ? undefined : value.entryOf(ahead, change, origin);
+  const upTo = ahead.count(origin) + 1;
+  const ranges = entry === undefined ? [] : [{ origin, upTo, values: [entry] }];
+  applyStoreResult(context, appendToLog(context, ranges, event, reply), enqueue);
+}
+
+function rejectRequest(
+  context: GossipContext,
+  event: RequestEvent,
+  { reply, problem }: HandlerFailure,
+  enqueue: Enqueue,
+): void {
+  if (problem) enqueue.emit({ type: 'log', text: problem, level: 'error' });
+  // The error can depend on unsynced entries, so it waits until they are synced.
+  applyStoreResult(context, appendToLog(context, [], event, reply), enqueue);
+}
+
+/** Creates the action that serves one type of client request. */
+export const createRequestAction = (service: NamedService, handler: Handler) =>
+  enqueueActions<GossipContext, RequestEvent, undefined>(function handleRequest({
+    context,
+    event,
+    enqueue,
+  }) {
+    const result = callHandler(
+      event.type,
+      answerRequest,
+      service,
+      handler,
+      context,
+      event,
+      enqueue,
+    );
+    if (result instanceof HandlerFailure) rejectRequest(context, event, result, enqueue);
+  });

@@ -1,0 +1,44 @@
+import { type Enqueue, getLinkId, type GossipContext } from './context.ts';
+import { EntryLog } from './crdts/entry-log.ts';
+import { Registers } from './crdts/registers.ts';
+import type { EntryRange, ReplicatedLog } from './crdts/replicated-log.ts';
+import { ValueSet } from './crdts/value-set.ts';
+import type { LogStorageUpdate } from './log-storage.ts';
+import type { GossipBody } from './messages.ts';
+
+/**
+ * Returns the ranges in a message that contain new entries. Entries that follow a gap are
+ * reassigned to this node's origin, because the node that has the missing entries may never return.
+ * The same entries can then arrive twice, which is harmless for sets and registers. A custom value
+ * might count them twice, so it waits until they are sent again. A counter log accepts gaps.
+ */
+export function selectNewRanges(context: GossipContext, { news = [] }: GossipBody): EntryRange[] {
+  const { ahead, origin } = context;
+  const ranges = news.filter((range) => range.upTo > ahead.count(range.origin));
+  const values = ranges.flatMap((range) => (ahead.reaches(range) ? [] : range.values));
+  if (values.length === 0) return ranges;
+  const contiguous = ranges.filter((range) => ahead.reaches(range));
+  if (!ignoresDuplicates(ahead)) return contiguous;
+  return [...contiguous, { origin, upTo: ahead.count(origin) + values.length, values }];
+}
+
+const ignoresDuplicates = (log: ReplicatedLog) =>
+  log instanceof EntryLog && (log.values instanceof ValueSet || log.values instanceof Registers);
+
+/**
+ * Assigns a storage result to the context and emits its events. Links to hubs get the new log
+ * immediately. Links to followers get it with the next broadcast.
+ */
+export function applyStoreResult(
+  { log: previousLog, hubs }: GossipContext,
+  result: LogStorageUpdate,
+  enqueue: Enqueue,
+): void {
+  const { stored, emitted } = result;
+  // With an object, `assign` checks whether each property is a function. A callback skips that.
+  enqueue.assign(() => stored);
+  for (const event of emitted) enqueue.emit(event);
+  const { log = previousLog } = stored;
+  if (log !== previousLog)
+    for (const hub of hubs) enqueue.sendTo(getLinkId(hub), { type: 'news', log });
+}
