@@ -1,8 +1,5 @@
 import { type Enqueue, getLinkId, type GossipContext } from './context.ts';
-import { EntryLog } from './crdts/entry-log.ts';
-import { Registers } from './crdts/registers.ts';
-import type { EntryRange, ReplicatedLog } from './crdts/replicated-log.ts';
-import { ValueSet } from './crdts/value-set.ts';
+import type { EntryRange } from './crdts/replicated-log.ts';
 import type { LogStorageUpdate } from './log-storage.ts';
 import type { GossipBody } from './messages.ts';
 
@@ -18,12 +15,9 @@ export function selectNewRanges(context: GossipContext, { news = [] }: GossipBod
   const values = ranges.flatMap((range) => (ahead.reaches(range) ? [] : range.values));
   if (values.length === 0) return ranges;
   const contiguous = ranges.filter((range) => ahead.reaches(range));
-  if (!ignoresDuplicates(ahead)) return contiguous;
+  if (!ahead.ignoresDuplicates) return contiguous;
   return [...contiguous, { origin, upTo: ahead.count(origin) + values.length, values }];
 }
-
-const ignoresDuplicates = (log: ReplicatedLog) =>
-  log instanceof EntryLog && (log.values instanceof ValueSet || log.values instanceof Registers);
 
 /**
  * Assigns a storage result to the context and emits its events. Links to hubs get the new log

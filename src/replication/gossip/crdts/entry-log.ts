@@ -6,6 +6,8 @@ import { ValueSet } from './value-set.ts';
 /** An immutable value, such as a set, that is built by applying log entries. */
 export interface LogState {
   appendAll(values: readonly Json[]): this;
+  /** Whether applying an entry a second time has no effect. */
+  readonly ignoresDuplicates?: boolean;
 }
 
 /**
@@ -47,6 +49,10 @@ export class EntryLog<V extends LogState = ValueSet> implements ReplicatedLog {
   /** Creates an empty log whose value is `initialValue`. */
   static of<V extends LogState>(initialValue: V): EntryLog<V> {
     return new EntryLog(initialValue, 0, new Map(), []);
+  }
+
+  get ignoresDuplicates(): boolean {
+    return this.values.ignoresDuplicates === true;
   }
 
   count(origin: Origin): number {

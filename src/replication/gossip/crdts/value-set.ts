@@ -24,6 +24,10 @@ export class ValueSet {
     return this.#values.length;
   }
 
+  get ignoresDuplicates(): boolean {
+    return true;
+  }
+
   has(value: Json): boolean {
     return (this.#indexes.get(toMapKey(value)) ?? Infinity) < this.size;
   }
