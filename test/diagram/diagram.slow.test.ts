@@ -68,7 +68,12 @@ describe('statechart diagram', () => {
 
   it('outlines a large machine with its top-level states and one edge per pair of states', async () => {
     const { outline } = await layOutForPages(readChartByName('link'));
-    expect(outline?.states.map(({ state }) => state.path)).toEqual(['', 'asking', 'lost', 'sure']);
+    expect(outline?.states.map(({ state }) => state.path)).toEqual([
+      '',
+      'asking',
+      'lost',
+      'synced',
+    ]);
     const endpoints = outline?.edges.map(({ edge }) => `${edge.source} ${edge.target}`);
     expect(new Set(endpoints).size).toBe(endpoints?.length);
     expect(await layOutForPages(readChart(order))).not.toHaveProperty('outline');

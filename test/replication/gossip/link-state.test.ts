@@ -9,8 +9,8 @@ import {
 import { emptySetLog } from '../../../src/replication/gossip/crdts/entry-log.ts';
 
 const log = emptySetLog.merge([{ origin: 'n0:1', upTo: 2, values: [7, 8] }]);
-const receiveFrom = (peer: LinkState, body: Partial<GossipBody>) =>
-  receiveGossip(peer, { type: 'gossip', seq: 0, ack: 0, follows: true, ...body }, log);
+const receiveFrom = (state: LinkState, body: Partial<GossipBody>) =>
+  receiveGossip(state, { type: 'gossip', seq: 0, ack: 0, follows: true, ...body }, log);
 
 it('a link resynchronizes when the peer sends a sync request with a stale acknowledgment', () => {
   const input = { peer: 'n1', follows: false, budgetMs: 600, now: () => 1000, log };
@@ -22,11 +22,11 @@ it('a link resynchronizes when the peer sends a sync request with a stale acknow
     },
   );
   const { seq } = syncRequest.body;
-  const synced = receiveFrom(syncRequest.peer, { seq: 2, ack: seq, has: {} });
+  const synced = receiveFrom(syncRequest.state, { seq: 2, ack: seq, has: {} });
   const update = composeGossip(synced, { news: true });
   expect([synced.isPeerVersionUnknown, update.body.news?.[0]?.values]).toEqual([false, [7, 8]]);
   // The entries are lost, and the peer's next message may predate its restart.
-  expect(receiveFrom(update.peer, { seq: 3, ack: seq - 1, ask: true, has: {} })).toMatchObject({
+  expect(receiveFrom(update.state, { seq: 3, ack: seq - 1, ask: true, has: {} })).toMatchObject({
     isPeerVersionUnknown: true,
     owesSyncResponse: true,
   });
@@ -36,17 +36,17 @@ it('a link responds once to sync requests that queued up while the node was star
   let time = 1000;
   const input = { peer: 'n1', follows: false, budgetMs: 600, now: () => time, log };
   const ask = { ask: true, has: {} };
-  const { peer } = composeGossip(receiveFrom(createLinkState(input), { seq: 1, ...ask }), {
+  const { state } = composeGossip(receiveFrom(createLinkState(input), { seq: 1, ...ask }), {
     ask: true,
   });
-  const afterRepeat = receiveFrom(peer, { seq: 2, ...ask });
+  const afterRepeat = receiveFrom(state, { seq: 2, ...ask });
   expect(afterRepeat).toMatchObject({
     isPeerVersionUnknown: true,
     owesSyncResponse: false,
     received: 2,
   });
   // The response to the first request also covers the repeated request.
-  expect(receiveFrom(afterRepeat, { seq: 3, ack: peer.sent, has: {} }).isPeerVersionUnknown).toBe(
+  expect(receiveFrom(afterRepeat, { seq: 3, ack: state.sent, has: {} }).isPeerVersionUnknown).toBe(
     false,
   );
   time += 600; // The response was lost.
@@ -72,9 +72,9 @@ it.each([
       log: backlog,
     });
     for (const count of batches) {
-      const { peer, body } = composeGossip(state, { news: true });
+      const { state: next, body } = composeGossip(state, { news: true });
       expect(body.news?.[0]?.values.length).toBe(count);
-      state = peer;
+      state = next;
     }
     expect(state.hasMore).toBe(false);
   },

@@ -67,7 +67,7 @@ export interface LinkState extends Required<Omit<LinkInput, 'firstMessage'>> {
   /** Whether the peer is waiting for a response to a sync request. */
   owesSyncResponse: boolean;
   /** Whether this node has received entries that it hasn't acknowledged. */
-  owes: boolean;
+  owesAck: boolean;
   /** When entries last arrived from the peer. */
   entriesReceivedAt: number;
   /** When the acknowledgment timeout for sent entries started. */
@@ -75,7 +75,7 @@ export interface LinkState extends Required<Omit<LinkInput, 'firstMessage'>> {
   /** When the oldest unsent entry was added. */
   oldestUnsentAt: number;
   /** When the peer's last regular broadcast arrived. Responses to a version vector don't count. */
-  beatAt: number;
+  broadcastReceivedAt: number;
 }
 
 /** Creates the initial state of a link and processes the peer's first message, if there is one. */
@@ -99,9 +99,9 @@ export function createLinkState({ firstMessage, ...input }: LinkInput): LinkStat
     syncRequestedAt: -Infinity,
     hasMore: false,
     owesSyncResponse: false,
-    owes: false,
+    owesAck: false,
     entriesReceivedAt: -Infinity,
-    beatAt: -Infinity,
+    broadcastReceivedAt: -Infinity,
     entriesSentAt: now,
     oldestUnsentAt: now,
   };
@@ -131,11 +131,11 @@ export function receiveGossip(state: LinkState, body: GossipBody, log: Replicate
     ...(ack > state.acknowledged && { entriesSentAt: state.now() }),
     ...(news && {
       assumedVersion: advanceVersion(state.assumedVersion, news),
-      owes: true,
+      owesAck: true,
       entriesReceivedAt: state.now(),
       // A response to this node's version vector is off schedule, so it doesn't count as a
       // broadcast.
-      ...(state.acknowledged >= state.versionSeq && { beatAt: state.now() }),
+      ...(state.acknowledged >= state.versionSeq && { broadcastReceivedAt: state.now() }),
     }),
   };
   if (seq <= state.received && !state.isPeerVersionUnknown) return next;
@@ -209,7 +209,7 @@ function countBytes(entry: Json): number {
 export function composeGossip(
   state: LinkState,
   contents: GossipContents,
-): { peer: LinkState; body: GossipBody } {
+): { state: LinkState; body: GossipBody } {
   const { log, follows, received, now } = state;
   const seq = state.sent + 1;
   const news = contents.news ? selectBatch(log, state.assumedVersion) : [];
@@ -219,7 +219,7 @@ export function composeGossip(
   // A hub acknowledges with every broadcast, so don't restart the timeout while one is pending.
   const entriesSentAt = follows && hasUnacknowledgedEntries(state) ? state.entriesSentAt : now();
   return {
-    peer: {
+    state: {
       ...state,
       ...(news.length > 0 && { assumedVersion, hasMore, entriesSeq: seq, entriesSentAt }),
       ...((ask || contents.has) && { versionSeq: seq }),
@@ -230,7 +230,7 @@ export function composeGossip(
       }),
       sent: seq,
       owesSyncResponse: false,
-      owes: false,
+      owesAck: false,
     },
     body: {
       type: 'gossip',
@@ -259,12 +259,17 @@ export function hasUnacknowledgedEntries({ entriesSeq, acknowledged }: LinkState
 
 /**
  * Returns the time at which to send new entries. Entries for a follower are due immediately.
- * Entries for a hub are batched for `batchMs`, and until `afterBeatMs` after the hub's last
+ * Entries for a hub are batched for `batchMs`, and until `holdMs` after the hub's last
  * broadcast.
  */
-export function getSendTime({ follows, beatAt, oldestUnsentAt, timing }: LinkState): number {
+export function getSendTime({
+  follows,
+  broadcastReceivedAt,
+  oldestUnsentAt,
+  timing,
+}: LinkState): number {
   return follows
-    ? Math.max(oldestUnsentAt + timing.batchMs, beatAt + timing.afterBeatMs)
+    ? Math.max(oldestUnsentAt + timing.batchMs, broadcastReceivedAt + timing.holdMs)
     : oldestUnsentAt;
 }
 

@@ -32,7 +32,7 @@ export interface LinkReport {
 }
 
 /** Creates an XState delay that expires at the time returned by `getDeadline`. */
-const delayUntil = (getDeadline: (peer: LinkState) => number) => {
+const delayUntil = (getDeadline: (state: LinkState) => number) => {
   return ({ context }: { context: LinkState }) => Math.max(0, getDeadline(context) - context.now());
 };
 
@@ -46,10 +46,10 @@ function send(
   { context, enqueue }: { context: LinkState; enqueue: Enqueue },
   contents: GossipContents,
 ): void {
-  const { peer, body } = composeGossip(context, contents);
+  const { state, body } = composeGossip(context, contents);
   // Use the function form, because XState would call function-valued properties such as `now`.
-  enqueue.assign(() => peer);
-  enqueue.emit({ type: 'send', dest: peer.peer, body });
+  enqueue.assign(() => state);
+  enqueue.emit({ type: 'send', dest: state.peer, body });
 }
 
 /**
@@ -59,7 +59,7 @@ function send(
  *
  * - `asking`: The peer's version is unknown, and a sync request is outstanding.
  * - `lost`: The peer didn't respond to repeated sync requests. The link continues to retry.
- * - `sure`: The peer's version is known, so the link sends only new entries.
+ * - `synced`: The peer's version is known, so the link sends only new entries.
  */
 export const link = setup({
   types: {
@@ -86,7 +86,7 @@ export const link = setup({
     hasUnsentEntries: ({ context }) => hasUnsentEntries(context),
     isBatchDue: ({ context }) => hasUnsentEntries(context) && getSendTime(context) <= context.now(),
     isAwaitingAck: ({ context }) => hasUnacknowledgedEntries(context),
-    owesAck: ({ context }) => context.owes,
+    owesAck: ({ context }) => context.owesAck,
     peerIsHub: ({ context }) => context.follows,
     isPeerUnresponsive: ({ context }) => isPeerUnresponsive(context),
   },
@@ -121,7 +121,7 @@ export const link = setup({
     asking: {
       entry: 'sendSyncRequest',
       always: [
-        { guard: 'isPeerVersionKnown', target: 'sure' },
+        { guard: 'isPeerVersionKnown', target: 'synced' },
         { guard: 'hasSyncRequest', target: 'asking', reenter: true },
       ],
       after: {
@@ -136,7 +136,7 @@ export const link = setup({
       exit: 'reportFound',
       initial: 'waiting',
       always: [
-        { guard: 'isPeerVersionKnown', target: 'sure' },
+        { guard: 'isPeerVersionKnown', target: 'synced' },
         { guard: 'hasSyncRequest', target: 'asking' },
       ],
       states: {
@@ -145,7 +145,7 @@ export const link = setup({
         },
       },
     },
-    sure: {
+    synced: {
       initial: 'deciding',
       on: {
         news: { target: '.deciding', actions: 'updateLog' },
@@ -158,13 +158,13 @@ export const link = setup({
             { guard: 'isPeerVersionUnknown', target: '#link.asking' },
             { guard: 'hasSyncRequest', actions: 'sendSyncResponse' },
             { guard: 'isBatchDue', actions: 'sendEntries' },
-            { guard: 'hasUnsentEntries', target: 'gathering' },
+            { guard: 'hasUnsentEntries', target: 'batching' },
             { guard: 'isAwaitingAck', target: 'awaitingAck' },
             { guard: 'owesAck', target: 'owingAck' },
             { target: 'quiet' },
           ],
         },
-        gathering: {
+        batching: {
           on: { news: { actions: 'updateLog' } },
           after: { untilDue: { target: 'deciding', actions: 'sendEntries' } },
         },
