@@ -4,32 +4,35 @@ import type { Origin, ReplicatedLog } from './crdts/replicated-log.ts';
 import type { LinkInput } from './link/link-state.ts';
 import type { LinkEvent } from './link/link.ts';
 import { type LogStorage, restoreLogStorage } from './log-storage.ts';
+import { type Routes, sortNodeIds } from './routing/plan-routes.ts';
+import { STARTUP_GRACE_MS } from './timing.ts';
 
 /** The context of a gossip node's machine. */
 export interface GossipContext<L extends ReplicatedLog = ReplicatedLog>
-  extends NodeInput, LogStorage<L> {
+  extends NodeInput, LogStorage<L>, Routes {
   /** The origin of the entries that this process creates. */
   origin: Origin;
   /** The staleness budget: the target maximum time for a change to reach every node. */
   budgetMs: number;
+  /** The node with the lowest ID, which is the hub of all other nodes unless there is a fault. */
+  primaryHub: EndpointId;
   /**
-   * The primary hub, followed by a fallback hub while the primary is unreachable. Empty on the
-   * primary hub.
+   * The peers that get new entries without waiting for a broadcast: the primary hub, followed by
+   * the current hub if it differs. Empty on the primary hub.
    */
   hubs: readonly EndpointId[];
-  /** The nodes that use this node as their hub. */
+  /** The peers that rely on this node. Only views read this. */
   followers: readonly EndpointId[];
-  /** The log at the time of the last broadcast to followers. */
+  /** Whether the primary hub has just started, and is letting its followers connect first. */
+  isAwaitingFollowers: boolean;
+  /** The time before which no peer counts as lost, because it may still be starting. */
+  graceEndsAt: number;
+  /** The log at the time of the last broadcast. */
   sentLog: L;
+  /** Whether `unreached` has changed since the last broadcast. */
+  owesReport: boolean;
   /** The request types whose handlers returned a promise. Each gets one warning. */
   asyncTypes?: readonly string[];
-}
-
-/**
- * Sorts node IDs by length and then alphabetically, so n2 precedes n10. The first node is the hub.
- */
-export function sortNodeIds(nodeIds: readonly EndpointId[]): EndpointId[] {
-  return nodeIds.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1));
 }
 
 /** Creates the initial context, restoring the log from disk if the node has one. */
@@ -40,12 +43,28 @@ export function createGossipContext<L extends ReplicatedLog>(
 ): GossipContext<L> {
   const { kept, ...rest } = input;
   const stored = restoreLogStorage(emptyLog, kept);
-  const [hub] = sortNodeIds(input.nodeIds);
-  const hubs = hub === undefined || hub === input.nodeId ? [] : [hub];
-  // An incarnation can repeat, but it lets the later process win a tie between register writes.
-  const origin = `${input.nodeId}:${input.incarnation}:${pickFirstNumber(input)}`;
-  return { ...rest, ...stored, origin, budgetMs, hubs, followers: [], sentLog: stored.log };
+  const [primaryHub = input.nodeId] = sortNodeIds(input.nodeIds);
+  return {
+    ...rest,
+    ...stored,
+    // An incarnation can repeat, but it lets the later process win a tie between register writes.
+    origin: `${input.nodeId}:${input.incarnation}:${pickFirstNumber(input)}`,
+    budgetMs,
+    primaryHub,
+    peers: [],
+    hub: undefined,
+    unreached: [],
+    hubs: [],
+    followers: [],
+    isAwaitingFollowers: primaryHub === input.nodeId,
+    graceEndsAt: input.now() + STARTUP_GRACE_MS,
+    sentLog: stored.log,
+    owesReport: false,
+  };
 }
+
+export const isPrimaryHub = ({ nodeId, primaryHub }: GossipContext): boolean =>
+  nodeId === primaryHub;
 
 export const getLinkId = (peer: EndpointId) => `link.${peer}`;
 

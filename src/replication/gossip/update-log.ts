@@ -21,7 +21,7 @@ export function selectNewRanges(context: GossipContext, { news = [] }: GossipBod
 
 /**
  * Assigns a storage result to the context and emits its events. Links to hubs get the new log
- * immediately. Links to followers get it with the next broadcast.
+ * immediately. Other links get it with the next broadcast.
  */
 export function applyStoreResult(
   { log: previousLog, hubs }: GossipContext,

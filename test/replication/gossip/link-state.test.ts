@@ -3,20 +3,33 @@ import type { GossipBody } from '../../../src/replication/gossip/messages.ts';
 import {
   composeGossip,
   createLinkState,
+  type LinkInput,
   type LinkState,
   receiveGossip,
 } from '../../../src/replication/gossip/link/link-state.ts';
 import { emptySetLog } from '../../../src/replication/gossip/crdts/entry-log.ts';
 
 const log = emptySetLog.merge([{ origin: 'n0:1', upTo: 2, values: [7, 8] }]);
+const linkInput: LinkInput = {
+  peer: 'n1',
+  isUpstream: false,
+  isPrimaryHub: false,
+  follows: false,
+  detectsFailure: true,
+  isMonitored: false,
+  unreached: [],
+  graceEndsAt: 0,
+  budgetMs: 600,
+  now: () => 1000,
+  log,
+};
 const receiveFrom = (state: LinkState, body: Partial<GossipBody>) =>
   receiveGossip(state, { type: 'gossip', seq: 0, ack: 0, follows: true, ...body }, log);
 
 it('a link resynchronizes when the peer sends a sync request with a stale acknowledgment', () => {
-  const input = { peer: 'n1', follows: false, budgetMs: 600, now: () => 1000, log };
   // The peer restarted. The link requests its version vector and then sends it all entries.
   const syncRequest = composeGossip(
-    receiveFrom(createLinkState(input), { seq: 1, ask: true, has: {} }),
+    receiveFrom(createLinkState(linkInput), { seq: 1, ask: true, has: {} }),
     {
       ask: true,
     },
@@ -34,7 +47,7 @@ it('a link resynchronizes when the peer sends a sync request with a stale acknow
 
 it('a link responds once to sync requests that queued up while the node was starting', () => {
   let time = 1000;
-  const input = { peer: 'n1', follows: false, budgetMs: 600, now: () => time, log };
+  const input = { ...linkInput, now: () => time };
   const ask = { ask: true, has: {} };
   const { state } = composeGossip(receiveFrom(createLinkState(input), { seq: 1, ...ask }), {
     ask: true,
@@ -64,13 +77,7 @@ it.each([
       character.repeat((size * 1e6) / Buffer.byteLength(character)),
     );
     const backlog = emptySetLog.merge([{ origin: 'n0:1', upTo: values.length, values }]);
-    let state = createLinkState({
-      peer: 'n1',
-      follows: false,
-      budgetMs: 600,
-      now: () => 0,
-      log: backlog,
-    });
+    let state = createLinkState({ ...linkInput, log: backlog });
     for (const count of batches) {
       const { state: next, body } = composeGossip(state, { news: true });
       expect(body.news?.[0]?.values.length).toBe(count);

@@ -1,7 +1,14 @@
 import type { EndpointId, Json } from 'maelstate';
 import { advanceVersion, type ReplicatedLog, type VersionVector } from '../crdts/replicated-log.ts';
 import type { GossipBody } from '../messages.ts';
-import { computeGossipTiming } from '../timing.ts';
+import { computeGossipTiming, type GossipTiming } from '../timing.ts';
+import {
+  createFailureDetector,
+  type FailureDetector,
+  hasTimedOut,
+  recordAck,
+  recordProbe,
+} from './failure-detector.ts';
 
 /** Approximate maximum number of entries per message. The rest are sent after the peer responds. */
 const MAX_ENTRIES_PER_MESSAGE = 10_000;
@@ -14,17 +21,27 @@ const MAX_BYTES_PER_MESSAGE = 20_000_000;
 /** The input of a `link` actor. */
 export interface LinkInput {
   peer: EndpointId;
-  /** Whether the peer is this node's primary or fallback hub. */
+  /** Whether the peer precedes this node, and therefore takes the hub's side of the link. */
+  isUpstream: boolean;
+  /** Whether the peer is the primary hub. */
+  isPrimaryHub: boolean;
+  /** Whether this node asks the peer to keep the link. */
   follows: boolean;
-  /** End of the startup grace period, during which a silent peer isn't reported as unreachable. */
-  graceEndsAt?: number;
+  /** Whether the peer can be lost. With two nodes, there is no other route to switch to. */
+  detectsFailure: boolean;
+  /** Whether an operator is told about lost peers. */
+  isMonitored: boolean;
+  /** The report that every message contains: the nodes that this node doesn't reach. */
+  unreached: readonly EndpointId[];
+  /** End of the startup grace period, during which the peer isn't reported as lost. */
+  graceEndsAt: number;
   /** The staleness budget, from which all timeouts are derived. */
   budgetMs: number;
   now: () => number;
   /** The local node's log. */
   log: ReplicatedLog;
   /** The peer's first message, if the peer initiated the link. */
-  firstMessage?: GossipBody;
+  firstMessage?: GossipBody | undefined;
 }
 
 /**
@@ -38,8 +55,9 @@ export interface LinkInput {
  *   version vector moves it back, which makes the link send the lost entries again.
  * - While the peer's version is known, `received` skips a number only for a version vector.
  */
-export interface LinkState extends Required<Omit<LinkInput, 'firstMessage'>> {
-  timing: ReturnType<typeof computeGossipTiming>;
+export interface LinkState extends Omit<LinkInput, 'firstMessage'> {
+  timing: GossipTiming;
+  detector: FailureDetector;
   /** The version vector that the peer will have once all in-flight messages arrive. */
   assumedVersion: VersionVector;
   /** Sequence number of the last message sent. */
@@ -56,7 +74,7 @@ export interface LinkState extends Required<Omit<LinkInput, 'firstMessage'>> {
   minValidAck: number;
   /** Whether the peer's version is unknown. If so, the link requests it and sends no entries. */
   isPeerVersionUnknown: boolean;
-  /** The number of sync requests sent since the peer's last message. */
+  /** The number of sync requests sent since the peer's last message. It sets the retry delay. */
   tries: number;
   /** When the last sync request was sent. */
   syncRequestedAt: number;
@@ -68,6 +86,8 @@ export interface LinkState extends Required<Omit<LinkInput, 'firstMessage'>> {
   owesSyncResponse: boolean;
   /** Whether this node has received entries that it hasn't acknowledged. */
   owesAck: boolean;
+  /** Whether `unreached` has changed since the last message. */
+  owesReport: boolean;
   /** When entries last arrived from the peer. */
   entriesReceivedAt: number;
   /** When the acknowledgment timeout for sent entries started. */
@@ -84,9 +104,9 @@ export function createLinkState({ firstMessage, ...input }: LinkInput): LinkStat
   const now = input.now();
   const sent = Math.floor(now);
   const state: LinkState = {
-    graceEndsAt: 0,
     ...input,
     timing: computeGossipTiming(input.budgetMs),
+    detector: createFailureDetector(now),
     assumedVersion: {},
     sent,
     entriesSeq: 0,
@@ -100,6 +120,7 @@ export function createLinkState({ firstMessage, ...input }: LinkInput): LinkStat
     hasMore: false,
     owesSyncResponse: false,
     owesAck: false,
+    owesReport: false,
     entriesReceivedAt: -Infinity,
     broadcastReceivedAt: -Infinity,
     entriesSentAt: now,
@@ -116,9 +137,11 @@ export function createLinkState({ firstMessage, ...input }: LinkInput): LinkStat
 export function receiveGossip(state: LinkState, body: GossipBody, log: ReplicatedLog): LinkState {
   const { seq, ack, has, news, ask = false } = body;
   if (ack === 0) return handleNewSession(state, body);
-  // The message predates a restart of either node. Ignore it unless it is a sync request, in which
-  // case both sides exchange versions again.
-  if (ack < state.minValidAck || ack > state.sent) {
+  const isProgress = ack > state.acknowledged;
+  const predatesRestart = ack < state.minValidAck || ack > state.sent;
+  // Such a message doesn't show that the peer hears this process now. Ignore it unless it is a sync
+  // request, in which case both sides exchange versions again.
+  if (predatesRestart || (!isProgress && isPeerLost(state))) {
     return ask
       ? { ...state, received: seq, isPeerVersionUnknown: true, owesSyncResponse: true }
       : state;
@@ -127,8 +150,9 @@ export function receiveGossip(state: LinkState, body: GossipBody, log: Replicate
     ...state,
     acknowledged: Math.max(state.acknowledged, ack),
     tries: 0,
+    detector: recordAck(state.detector, ack, state.now()),
     // Progress restarts the acknowledgment timeout for the messages that are still in flight.
-    ...(ack > state.acknowledged && { entriesSentAt: state.now() }),
+    ...(isProgress && { entriesSentAt: state.now() }),
     ...(news && {
       assumedVersion: advanceVersion(state.assumedVersion, news),
       owesAck: true,
@@ -148,7 +172,10 @@ export function receiveGossip(state: LinkState, body: GossipBody, log: Replicate
       isPeerVersionUnknown: false,
       hasMore: false,
     };
-    return { ...next, ...synced, log, owesSyncResponse: ask };
+    // The response to a retry is a probe, or this node would never notice that it isn't heard.
+    const response = { seq: state.sent + 1, sentAt: state.now(), isRequest: false };
+    const detector = ask && !isProgress ? recordProbe(next.detector, response) : next.detector;
+    return { ...next, ...synced, detector, log, owesSyncResponse: ask };
   }
   return seq === state.received + 1
     ? { ...next, received: seq }
@@ -210,14 +237,14 @@ export function composeGossip(
   state: LinkState,
   contents: GossipContents,
 ): { state: LinkState; body: GossipBody } {
-  const { log, follows, received, now } = state;
+  const { log, isUpstream, follows, unreached, received, now } = state;
   const seq = state.sent + 1;
   const news = contents.news ? selectBatch(log, state.assumedVersion) : [];
   const assumedVersion = advanceVersion(state.assumedVersion, news);
   const hasMore = news.length > 0 && log.since(assumedVersion, 1).length > 0;
   const ask = contents.ask || hasMore;
   // A hub acknowledges with every broadcast, so don't restart the timeout while one is pending.
-  const entriesSentAt = follows && hasUnacknowledgedEntries(state) ? state.entriesSentAt : now();
+  const entriesSentAt = isUpstream && hasUnacknowledgedEntries(state) ? state.entriesSentAt : now();
   return {
     state: {
       ...state,
@@ -227,10 +254,12 @@ export function composeGossip(
         isPeerVersionUnknown: true,
         tries: state.tries + 1,
         syncRequestedAt: now(),
+        detector: recordProbe(state.detector, { seq, sentAt: now(), isRequest: true }),
       }),
       sent: seq,
       owesSyncResponse: false,
       owesAck: false,
+      owesReport: false,
     },
     body: {
       type: 'gossip',
@@ -240,6 +269,7 @@ export function composeGossip(
       ...((ask || contents.has) && { has: log.version() }),
       ...(ask && { ask }),
       follows,
+      ...(unreached.length > 0 && { unreached: [...unreached] }),
     },
   };
 }
@@ -258,17 +288,13 @@ export function hasUnacknowledgedEntries({ entriesSeq, acknowledged }: LinkState
 }
 
 /**
- * Returns the time at which to send new entries. Entries for a follower are due immediately.
- * Entries for a hub are batched for `batchMs`, and until `holdMs` after the hub's last
+ * Returns the time at which to send new entries. Entries for a downstream peer are due immediately.
+ * Entries for an upstream peer are batched for `batchMs`, and held for `holdMs` after its last
  * broadcast.
  */
-export function getSendTime({
-  follows,
-  broadcastReceivedAt,
-  oldestUnsentAt,
-  timing,
-}: LinkState): number {
-  return follows
+export function getSendTime(state: LinkState): number {
+  const { isUpstream, broadcastReceivedAt, oldestUnsentAt, timing } = state;
+  return isUpstream
     ? Math.max(oldestUnsentAt + timing.batchMs, broadcastReceivedAt + timing.holdMs)
     : oldestUnsentAt;
 }
@@ -277,16 +303,48 @@ export function getSendTime({
 const isInStartupGrace = ({ graceEndsAt, now }: LinkState) => now() < graceEndsAt;
 
 /**
- * Returns the delay before a sync request is retried. The delay is constant for a hub after the
- * startup grace period, and backs off exponentially otherwise.
+ * Returns whether the link counts as broken, because the peer hasn't acknowledged its probes in
+ * time. A link that works in only one direction is broken too.
  */
-export function getSyncRetryDelayMs(state: LinkState): number {
-  const { follows, timing, tries } = state;
-  if (follows && !isInStartupGrace(state)) return timing.retryMs;
-  return Math.min(timing.maxRetryMs, timing.retryMs * 2 ** (tries - 1));
+export function isPeerLost(state: LinkState): boolean {
+  const { detectsFailure, detector, timing, now } = state;
+  return detectsFailure && hasTimedOut(detector, timing, now()) && !isInStartupGrace(state);
 }
 
-/** Returns whether the peer has missed at least two sync requests and the grace period is over. */
-export function isPeerUnresponsive(state: LinkState): boolean {
-  return state.tries >= 2 && !isInStartupGrace(state);
+/** Returns whether the link exists because this node needs a way around a fault. */
+const isDetour = ({ follows, isPrimaryHub }: LinkState) => follows && !isPrimaryHub;
+
+/**
+ * Returns whether this node probes the peer when it is silent. The primary hub does so only to
+ * inform an operator, because no route depends on whether it notices a lost follower.
+ */
+export const probesSilence = ({ follows, isMonitored }: LinkState): boolean =>
+  follows || isMonitored;
+
+/** Returns how long the peer can be silent before it is probed. */
+export function getMaxSilenceMs(state: LinkState): number {
+  const { isUpstream, timing } = state;
+  const silenceMs = isDetour(state) ? timing.detourProbeMs : timing.maxSilenceMs;
+  // The hub's side waits longer, so that only one side probes an idle link.
+  return isUpstream ? silenceMs : silenceMs + timing.retryMs;
+}
+
+/**
+ * Returns whether to probe a downstream peer during a stream of entries. Such a peer acknowledges
+ * only when the stream pauses, so no other timeout would reveal its loss.
+ */
+export function isStreamProbeDue(state: LinkState): boolean {
+  const { isUpstream, detector, now } = state;
+  return !isUpstream && probesSilence(state) && now() - detector.heardAt >= getMaxSilenceMs(state);
+}
+
+/**
+ * Returns the delay before a sync request is retried. It backs off exponentially, except that the
+ * primary hub is retried at a constant rate after the startup grace period.
+ */
+export function getSyncRetryDelayMs(state: LinkState): number {
+  const { isPrimaryHub, timing, tries } = state;
+  if (isPrimaryHub && !isInStartupGrace(state)) return timing.retryMs;
+  if (isPeerLost(state)) return isDetour(state) ? timing.detourProbeMs : timing.maxRetryMs;
+  return Math.min(timing.maxRetryMs, timing.retryMs * 2 ** (tries - 1));
 }

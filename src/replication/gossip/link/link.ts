@@ -1,34 +1,40 @@
-import type { SendEvent } from 'maelstate';
+import type { EndpointId, SendEvent } from 'maelstate';
 import { assertEvent, assign, enqueueActions, sendParent, setup } from 'xstate';
 import type { ReplicatedLog } from '../crdts/replicated-log.ts';
 import type { GossipBody } from '../messages.ts';
+import { isSameList } from '../routing/plan-routes.ts';
 import {
+  composeGossip,
   createLinkState,
+  getMaxSilenceMs,
   getSendTime,
-  hasUnsentEntries,
-  receiveGossip,
-  isPeerUnresponsive,
+  getSyncRetryDelayMs,
+  type GossipContents,
   hasUnacknowledgedEntries,
+  hasUnsentEntries,
+  isStreamProbeDue,
+  isPeerLost,
   type LinkInput,
   type LinkState,
-  getSyncRetryDelayMs,
-  composeGossip,
-  type GossipContents,
+  probesSilence,
+  receiveGossip,
 } from './link-state.ts';
 
 /** Events that a gossip node sends to one of its link actors. */
 export type LinkEvent =
-  /** The node's log has new entries. */
-  | { type: 'news'; log: ReplicatedLog }
+  /** The node's log has new entries, or its list of unreached nodes has changed. */
+  | { type: 'news'; log: ReplicatedLog; unreached?: readonly EndpointId[] }
   /** A message arrived from the peer. */
   | { type: 'received'; body: GossipBody; log: ReplicatedLog }
-  /** Another node reported that the peer may be unreachable. */
+  /** The node has started or stopped wanting the link. */
+  | { type: 'follow'; follows: boolean }
+  /** The peer may be unreachable, or may have stopped its side of the link. */
   | { type: 'suspect' };
 
-/** An event that a link sends to its parent when the peer stops or resumes responding. */
+/** An event that a link sends to its parent when the peer is lost, and whenever it responds. */
 export interface LinkReport {
   type: 'link.lost' | 'link.found';
-  peer: string;
+  peer: EndpointId;
 }
 
 /** Creates an XState delay that expires at the time returned by `getDeadline`. */
@@ -58,7 +64,7 @@ function send(
  * the missing entries.
  *
  * - `asking`: The peer's version is unknown, and a sync request is outstanding.
- * - `lost`: The peer didn't respond to repeated sync requests. The link continues to retry.
+ * - `lost`: The peer didn't acknowledge repeated probes. The link continues to retry.
  * - `synced`: The peer's version is known, so the link sends only new entries.
  */
 export const link = setup({
@@ -70,13 +76,14 @@ export const link = setup({
   },
   delays: {
     untilDue: delayUntil(getSendTime),
-    untilMissed: delayUntil(({ entriesSentAt, follows, timing }) => {
-      return entriesSentAt + timing.ackGraceMs + (follows ? timing.hubAckMs : timing.followerAckMs);
+    untilMissed: delayUntil(({ entriesSentAt, isUpstream, timing }) => {
+      const ackMs = isUpstream ? timing.hubAckMs : timing.followerAckMs;
+      return entriesSentAt + timing.ackGraceMs + ackMs;
     }),
-    untilOwed: delayUntil(({ entriesReceivedAt, follows, timing }) => {
-      return entriesReceivedAt + (follows ? timing.followerAckMs : timing.hubAckMs);
+    untilOwed: delayUntil(({ entriesReceivedAt, isUpstream, timing }) => {
+      return entriesReceivedAt + (isUpstream ? timing.followerAckMs : timing.hubAckMs);
     }),
-    silence: ({ context: { timing } }) => timing.maxSilenceMs,
+    silence: ({ context }) => getMaxSilenceMs(context),
     retry: ({ context }) => getSyncRetryDelayMs(context),
   },
   guards: {
@@ -87,16 +94,29 @@ export const link = setup({
     isBatchDue: ({ context }) => hasUnsentEntries(context) && getSendTime(context) <= context.now(),
     isAwaitingAck: ({ context }) => hasUnacknowledgedEntries(context),
     owesAck: ({ context }) => context.owesAck,
-    peerIsHub: ({ context }) => context.follows,
-    isPeerUnresponsive: ({ context }) => isPeerUnresponsive(context),
+    owesReport: ({ context }) => context.owesReport,
+    isUpstream: ({ context }) => context.isUpstream,
+    probesSilence: ({ context }) => probesSilence(context),
+    isStreamProbeDue: ({ context }) => isStreamProbeDue(context),
+    isPeerLost: ({ context }) => isPeerLost(context),
+    isOneWay: ({ context }) => context.owesSyncResponse && isPeerLost(context),
   },
   actions: {
     updateLog: assign(({ context, event }) => {
       assertEvent(event, 'news');
+      const { log, unreached } = event;
+      // Only a downstream peer can rely on this node, so only it needs the report.
+      const isNewReport =
+        unreached && !context.isUpstream && !isSameList(unreached, context.unreached);
       return {
-        log: event.log,
+        log,
+        ...(isNewReport && { unreached, owesReport: true }),
         ...(!hasUnsentEntries(context) && { oldestUnsentAt: context.now() }),
       };
+    }),
+    updateFollows: assign(({ event }) => {
+      assertEvent(event, 'follow');
+      return { follows: event.follows };
     }),
     receiveMessage: assign(({ context, event }) => {
       assertEvent(event, 'received');
@@ -104,6 +124,7 @@ export const link = setup({
     }),
     sendEntries: enqueueActions((args) => send(args, { news: true })),
     acknowledge: enqueueActions((args) => send(args, {})),
+    sendReport: enqueueActions((args) => send(args, {})),
     sendSyncResponse: enqueueActions((args) => send(args, { news: true, has: true })),
     sendSyncRequest: enqueueActions((args) => send(args, { has: true, ask: true })),
     reportLost: sendParent(({ context: { peer } }): LinkReport => ({ type: 'link.lost', peer })),
@@ -116,28 +137,29 @@ export const link = setup({
   on: {
     news: { actions: 'updateLog' },
     received: { actions: 'receiveMessage' },
+    follow: { actions: 'updateFollows' },
   },
   states: {
     asking: {
       entry: 'sendSyncRequest',
       always: [
         { guard: 'isPeerVersionKnown', target: 'synced' },
+        { guard: 'isOneWay', target: 'lost' },
         { guard: 'hasSyncRequest', target: 'asking', reenter: true },
       ],
       after: {
         retry: [
-          { guard: 'isPeerUnresponsive', target: 'lost' },
+          { guard: 'isPeerLost', target: 'lost' },
           { target: 'asking', reenter: true },
         ],
       },
     },
     lost: {
       entry: 'reportLost',
-      exit: 'reportFound',
       initial: 'waiting',
       always: [
         { guard: 'isPeerVersionKnown', target: 'synced' },
-        { guard: 'hasSyncRequest', target: 'asking' },
+        { guard: 'hasSyncRequest', target: '.waiting', actions: 'sendSyncRequest' },
       ],
       states: {
         waiting: {
@@ -146,10 +168,12 @@ export const link = setup({
       },
     },
     synced: {
+      entry: 'reportFound',
       initial: 'deciding',
       on: {
         news: { target: '.deciding', actions: 'updateLog' },
         received: { target: '.deciding', actions: 'receiveMessage' },
+        follow: { target: '.deciding', actions: 'updateFollows' },
         suspect: 'asking',
       },
       states: {
@@ -158,6 +182,8 @@ export const link = setup({
             { guard: 'isPeerVersionUnknown', target: '#link.asking' },
             { guard: 'hasSyncRequest', actions: 'sendSyncResponse' },
             { guard: 'isBatchDue', actions: 'sendEntries' },
+            { guard: 'isStreamProbeDue', target: '#link.asking' },
+            { guard: 'owesReport', actions: 'sendReport' },
             { guard: 'hasUnsentEntries', target: 'batching' },
             { guard: 'isAwaitingAck', target: 'awaitingAck' },
             { guard: 'owesAck', target: 'owingAck' },
@@ -172,12 +198,12 @@ export const link = setup({
         owingAck: {
           after: {
             untilOwed: [
-              { guard: 'peerIsHub', target: '#link.asking' },
+              { guard: 'isUpstream', target: '#link.asking' },
               { target: 'deciding', actions: 'acknowledge' },
             ],
           },
         },
-        quiet: { after: { silence: { guard: 'peerIsHub', target: '#link.asking' } } },
+        quiet: { after: { silence: { guard: 'probesSilence', target: '#link.asking' } } },
       },
     },
   },

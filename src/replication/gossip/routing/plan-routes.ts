@@ -1,0 +1,96 @@
+import type { EndpointId } from 'maelstate';
+
+/*
+ * The routing rule: a node's hub is the first earlier node that responds. A node that is cut off
+ * from the primary hub also links to every node that its own hub doesn't reach, or to all nodes if
+ * it has no hub.
+ *
+ * A hub precedes its follower, so every chain of hubs ends. Nodes whose chains end at the primary
+ * hub are connected through it. If A's chain ends elsewhere, and A and B can exchange messages, then
+ * A or a node in its chain has a working link to B. Every node relays entries on all of its links,
+ * so entries cross any connected network.
+ */
+
+/** What a node knows about a peer to which it has a link. */
+export interface Peer {
+  id: EndpointId;
+  /** A peer is `untested` until it responds or times out for the first time. */
+  status: 'untested' | 'responding' | 'lost';
+  /** Whether the routing rule tells this node to keep the link. */
+  nodeWantsLink: boolean;
+  /** Whether the routing rule tells the peer to keep the link. */
+  peerWantsLink: boolean;
+  /** The nodes that the peer last reported as unreached. */
+  unreached: readonly EndpointId[];
+}
+
+/** The links that a node keeps, and the nodes that it reaches through them. */
+export interface Routes {
+  peers: readonly Peer[];
+  /** The node that relays this node's entries, or `undefined` if no earlier node responds. */
+  hub: EndpointId | undefined;
+  /** The nodes that this node reaches neither directly nor through its hub. */
+  unreached: readonly EndpointId[];
+}
+
+/** Orders node IDs by length and then alphabetically, so n2 precedes n10. */
+export const precedes = (a: EndpointId, b: EndpointId): boolean =>
+  a.length === b.length ? a < b : a.length < b.length;
+
+/** Sorts node IDs by precedence. The first node is the primary hub. */
+export const sortNodeIds = (nodeIds: readonly EndpointId[]): EndpointId[] =>
+  nodeIds.toSorted((a, b) => (precedes(a, b) ? -1 : 1));
+
+export const isSameList = (a: readonly EndpointId[], b: readonly EndpointId[]): boolean =>
+  a.length === b.length && a.every((id, index) => id === b[index]);
+
+/** Returns the record of a node with which there has been no contact. */
+export function createPeer(id: EndpointId): Peer {
+  return { id, status: 'untested', nodeWantsLink: false, peerWantsLink: false, unreached: [] };
+}
+
+/**
+ * Applies the routing rule.
+ *
+ * @param peers The current peers. The result omits those whose link neither side wants.
+ */
+export function planRoutes(
+  nodeId: EndpointId,
+  nodeIds: readonly EndpointId[],
+  peers: readonly Peer[],
+): Routes {
+  const otherIds = sortNodeIds(nodeIds).filter((id) => id !== nodeId);
+  const known = new Map(peers.map((peer) => [peer.id, peer]));
+  for (const id of otherIds) if (!known.has(id)) known.set(id, createPeer(id));
+  const others = otherIds.map((id) => known.get(id)!);
+
+  const hub = selectHub(nodeId, others);
+  const [firstId] = otherIds;
+  const missedIds = new Set(hub ? hub.unreached : otherIds);
+  const isCutOff = hub === undefined || hub.unreached.includes(firstId!);
+  // The link to the primary hub always stays, so that the node notices when that hub returns.
+  const wantedIds = new Set([firstId, hub?.id, ...(isCutOff ? missedIds : [])]);
+  // An untested node counts as unreached only if the hub has already failed to reach it.
+  const isUnreached = ({ id, status }: Peer) =>
+    missedIds.has(id) && (status === 'lost' || (status === 'untested' && hub !== undefined));
+  return {
+    peers: [...known.values()]
+      .map((peer) => ({ ...peer, nodeWantsLink: wantedIds.has(peer.id) }))
+      .filter(({ nodeWantsLink, peerWantsLink }) => nodeWantsLink || peerWantsLink),
+    hub: hub?.id,
+    unreached: others.filter(isUnreached).map(({ id }) => id),
+  };
+}
+
+/**
+ * Returns the first earlier node that responds or is worth trying. The first node is always worth
+ * trying. So is the second if no node responds, because otherwise the death of the first node would
+ * make all nodes contact each other at once.
+ */
+function selectHub(nodeId: EndpointId, others: readonly Peer[]): Peer | undefined {
+  const hasContact = others.some(({ status }) => status === 'responding');
+  const worthTrying = new Set(others.slice(0, hasContact ? 1 : 2));
+  const isCandidate = (peer: Peer) =>
+    peer.status === 'responding' || (peer.status === 'untested' && worthTrying.has(peer));
+  return others.find((peer) => precedes(peer.id, nodeId) && isCandidate(peer));
+}

@@ -1,0 +1,101 @@
+import type { EndpointId } from 'maelstate';
+import { type Enqueue, getLinkId, type GossipContext, isPrimaryHub } from '../context.ts';
+import type { LinkInput } from '../link/link-state.ts';
+import type { GossipBody } from '../messages.ts';
+import { isSameList, type Peer, planRoutes, precedes, type Routes } from './plan-routes.ts';
+
+/** What a node has just learned about a peer. */
+interface PeerUpdate {
+  peer: Peer;
+  /** The message that it came from, which a new link processes first. */
+  message?: GossipBody;
+}
+
+export const findPeer = ({ peers }: Routes, id: EndpointId): Peer | undefined =>
+  peers.find((peer) => peer.id === id);
+
+/** Plans the node's routes again, and changes its links to match them. */
+export function updateRoutes(context: GossipContext, enqueue: Enqueue, update?: PeerUpdate): void {
+  const { nodeId, nodeIds, primaryHub, isAwaitingFollowers } = context;
+  const peers = new Map(context.peers.map((peer) => [peer.id, peer]));
+  if (update) peers.set(update.peer.id, update.peer);
+  const routes = planRoutes(nodeId, isAwaitingFollowers ? [] : nodeIds, [...peers.values()]);
+
+  const isPrimary = isPrimaryHub(context);
+  const hubs = isPrimary ? [] : [...new Set([primaryHub, routes.hub ?? primaryHub])];
+  const followers = routes.peers.filter((peer) => isPrimary || peer.peerWantsLink);
+  const owesReport = context.owesReport || !isSameList(routes.unreached, context.unreached);
+  const changes = { ...routes, hubs, followers: followers.map(({ id }) => id), owesReport };
+  enqueue.assign(changes);
+  updateLinks(context, { ...context, ...changes }, enqueue, update);
+
+  // The hub has lost these nodes. An idle node would be slow to notice that and look for a route.
+  const isNew = (id: EndpointId) => !context.unreached.includes(id) && !findPeer(routes, id);
+  for (const dest of routes.unreached.filter(isNew))
+    enqueue.emit({ type: 'send', dest, body: { type: 'suspect' } });
+}
+
+/** Starts, updates, and stops link actors according to the differences between two plans. */
+function updateLinks(
+  before: GossipContext,
+  after: GossipContext,
+  enqueue: Enqueue,
+  update: PeerUpdate | undefined,
+): void {
+  const previous = new Map(before.peers.map((peer) => [peer.id, peer]));
+  for (const peer of after.peers) {
+    const id = getLinkId(peer.id);
+    const wasWanted = previous.get(peer.id)?.nodeWantsLink;
+    previous.delete(peer.id);
+    if (wasWanted === undefined) {
+      const firstMessage = peer.id === update?.peer.id ? update.message : undefined;
+      enqueue.spawnChild('link', { id, input: { ...createLinkInput(after, peer), firstMessage } });
+    } else if (wasWanted !== peer.nodeWantsLink) {
+      enqueue.sendTo(id, { type: 'follow', follows: follows(after, peer) });
+      if (wasWanted) sendLeave(peer.id, enqueue);
+    }
+  }
+  for (const { id, nodeWantsLink, status } of previous.values()) {
+    if (nodeWantsLink && status === 'responding') sendLeave(id, enqueue);
+    enqueue.stopChild(getLinkId(id));
+  }
+  // Broadcasts skip the hub, so its link would miss the entries that are waiting for the next one.
+  const { hub, log } = after;
+  if (hub !== undefined && hub !== before.hub && findPeer(before, hub))
+    enqueue.sendTo(getLinkId(hub), { type: 'news', log });
+}
+
+/** The primary hub doesn't have to ask for its links, because every node keeps them. */
+const follows = (context: GossipContext, { nodeWantsLink }: Peer) =>
+  nodeWantsLink && !isPrimaryHub(context);
+
+function createLinkInput(context: GossipContext, peer: Peer): LinkInput {
+  const { nodeId, nodeIds, primaryHub, unreached, graceEndsAt, budgetMs, now, log } = context;
+  const isUpstream = precedes(peer.id, nodeId);
+  // A service reports unreached nodes to its operator, so it also needs to detect the failures that
+  // don't affect its routes. Only a service has `memory`.
+  const isMonitored = context.memory !== undefined;
+  return {
+    peer: peer.id,
+    isUpstream,
+    isPrimaryHub: peer.id === primaryHub,
+    follows: follows(context, peer),
+    detectsFailure: nodeIds.length > 2 || isMonitored,
+    isMonitored,
+    unreached: isUpstream ? [] : unreached,
+    graceEndsAt,
+    budgetMs,
+    now,
+    log,
+  };
+}
+
+/** Tells a node that this node doesn't want a link to it. */
+export function sendLeave(dest: EndpointId, enqueue: Enqueue): void {
+  enqueue.emit({ type: 'send', dest, body: { type: 'leave' } });
+}
+
+/** Makes the link to a peer send a sync request, which checks that the peer is reachable. */
+export function probe(peer: EndpointId | undefined, enqueue: Enqueue): void {
+  if (peer !== undefined) enqueue.sendTo(getLinkId(peer), { type: 'suspect' });
+}
