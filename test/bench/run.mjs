@@ -7,6 +7,7 @@ const benchmarks = {
   throughput: ['Node throughput and startup time, against plain Node.js', 'throughput.mjs'],
   simulator: ['CPU time and memory of simulated tests', 'simulator.mjs'],
   messages: ['Broadcast messages per operation and latency', 'gossip/messages.mjs'],
+  faults: ['Gossip convergence time and cost while a fault lasts', 'gossip/faults.mjs'],
   growth: ['Cost of a broadcast as the stored set grows', 'gossip/growth.mjs'],
   raft: ['Raft messages, latency, and failover time', 'raft/raft.mjs'],
   nodes: ['Every example node under its challenge workload', 'nodes.mjs'],
