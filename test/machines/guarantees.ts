@@ -1,4 +1,9 @@
-import { simulate, type SimulatedOutcome, type SimulatedTest } from 'maelstate/testing';
+import {
+  type FaultKind,
+  simulate,
+  type SimulatedOutcome,
+  type SimulatedTest,
+} from 'maelstate/testing';
 
 /** A node's guarantee and the simulation that tests it. */
 interface Guarantee {
@@ -7,19 +12,26 @@ interface Guarantee {
   test: Omit<SimulatedTest, 'node' | 'nodeCount'>;
   /** Additional test configurations, each merged into `test`. */
   also?: Partial<SimulatedTest>[];
+  /** The faults under which the node keeps working while they last. */
+  outlasts?: FaultKind[];
 }
+
+const lastingFaults: FaultKind[] = ['partition', 'one-way', 'kill', 'pause'];
 
 const survivesNetwork: Guarantee = {
   description: 'loses no values under partitions and message loss',
   test: { workload: 'broadcast', nemesis: ['partition', 'loss'], rate: 50 },
+  outlasts: ['partition', 'one-way', 'pause'],
 };
 const durable = (workload: string): Guarantee => ({
   description: 'loses no acknowledged updates when nodes with disks are killed',
   test: { workload, nemesis: ['kill', 'partition', 'loss', 'full-disk'], disk: 'lose-unsynced' },
+  outlasts: lastingFaults,
 });
 const linearizable = (workload: string): Guarantee => ({
   description: 'is linearizable under kills and partitions',
   test: { workload, nemesis: ['kill', 'partition'], disk: 'lose-unsynced', rate: 30 },
+  outlasts: lastingFaults,
 });
 
 /** The guarantee of each example node, keyed by its directory in `machines/`. */
@@ -27,10 +39,12 @@ export const guarantees = {
   echo: {
     description: 'replies with the value from each request',
     test: { workload: 'echo', nemesis: ['pause'] },
+    outlasts: ['kill', 'pause'],
   },
   'unique-ids': {
     description: 'never generates a duplicate ID, even after a restart',
     test: { workload: 'unique-ids', nemesis: ['kill'], rate: 100 },
+    outlasts: ['kill', 'pause'],
   },
   'simple-gossip': survivesNetwork,
   'delta-gossip': survivesNetwork,
@@ -57,6 +71,7 @@ export const guarantees = {
   kafka: {
     ...linearizable('kafka'),
     description: 'keeps every message at its acknowledged offset',
+    outlasts: [], // --no-heal has no rule for this workload.
   },
   'txn-list-append': linearizable('txn-list-append'),
   'txn-rw-register': {
@@ -66,6 +81,7 @@ export const guarantees = {
       nemesis: ['partition'],
       settings: { consistencyModels: ['read-committed'] },
     },
+    outlasts: ['partition', 'one-way', 'pause'],
   },
 } satisfies Record<string, Guarantee>;
 
@@ -135,4 +151,28 @@ export async function findGuaranteeViolation(
   const isBroken = outcome.valid === false && test.nemesis?.includes('kill');
   const problem = isBroken ? outcome.summary : findLateReply(outcome);
   return problem && `With ${nodeCount} nodes and long partitions and outages, ${problem}`;
+}
+
+/**
+ * Tests a node with `noHeal`: under the network faults that it outlasts, under its node faults, and
+ * under both.
+ *
+ * @returns The summary of the first run that is invalid under the strict rules, if any.
+ */
+export async function findLastingFaultViolation(
+  name: NodeName,
+  node: SimulatedTest['node'],
+  seed: number,
+): Promise<string | undefined> {
+  const { test, outlasts = [] }: Guarantee = guarantees[name];
+  const onNodes = outlasts.filter((kind) => kind === 'kill' || kind === 'pause');
+  const onNetwork = outlasts.filter((kind) => kind !== 'kill' && kind !== 'pause');
+  for (const nemesis of onNetwork.length > 0 ? [onNetwork, onNodes, outlasts] : [onNodes]) {
+    // The course's gossip nodes send only to their neighbors, so they need every link.
+    const topology = test.workload === 'broadcast' && { topology: 'total' as const };
+    const lasting = { nemesis, noHeal: true, strict: true, rate: 10, timeLimit: 6, ...topology };
+    const { valid, summary } = await simulate({ ...test, ...lasting, node, seed });
+    if (valid === false) return summary;
+  }
+  return undefined;
 }
