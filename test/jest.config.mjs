@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { listUnnamedSlowTests } from './support/jest/slow-tests.mjs';
 
 const rootDir = join(import.meta.dirname, '..');
 const { paths } = JSON.parse(readFileSync(join(rootDir, 'tsconfig.json'), 'utf8')).compilerOptions;
@@ -25,7 +26,7 @@ export default {
   setupFilesAfterEnv: ['<rootDir>/test/support/fast-check.ts'],
   testEnvironment: '<rootDir>/test/support/jest/environment.mjs',
   testMatch: ['<rootDir>/machines/**/*.test.ts', '<rootDir>/test/**/*.test.ts'],
-  testPathIgnorePatterns: ['/node_modules/', '\\.slow\\.test\\.ts$'],
+  testPathIgnorePatterns: ['/node_modules/', ...(await listUnnamedSlowTests(rootDir))],
   testTimeout: 120_000,
   transform: { '\\.ts$': ['@swc/jest', { jsc: { target: 'es2022' } }] },
   workerGracefulExitTimeout: 2000,

@@ -41,4 +41,4 @@ jobs:
           node-version: '24'
           cache: npm
       - run: npm cit
-      - run: npm run jest -- invalid-paths package-files program-source redact-paths --testPathIgnorePatterns /node_modules/
+      - run: npm run jest -- invalid-paths package-files program-source redact-paths

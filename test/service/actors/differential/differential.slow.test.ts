@@ -8,7 +8,7 @@ import { runs } from '../../../support/runs.ts';
 import { compareSeeds, findDisagreement } from './compare.ts';
 import { memoryBackend } from './memory-backend.ts';
 
-/** To run other seeds: `FIRST_SEED=1000 MACHINES=20000 npm run jest -- differential.slow -t random --testPathIgnorePatterns node_modules`. */
+/** To run other seeds: `FIRST_SEED=1000 MACHINES=20000 npm run jest -- differential.slow -t random`. */
 const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 1);
 const MACHINES = Number(process.env['MACHINES'] ?? runs(100, 1000));
 
