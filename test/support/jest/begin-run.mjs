@@ -7,5 +7,7 @@ import { bundleTypebox } from './bundle-typebox.mjs';
 export default async function setUpTestRun() {
   // On macOS, the path contains a symbolic link, but child processes and bundlers report real paths.
   process.env.TMPDIR = mkdtempSync(join(realpathSync(tmpdir()), 'tests-'));
+  // `.ci/run` counts the tests in this file, so a Jest process that a test starts must not write to it.
+  delete process.env.JEST_RESULTS_FILE;
   await bundleTypebox();
 }
