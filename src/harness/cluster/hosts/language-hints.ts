@@ -36,6 +36,8 @@ const languages: [interpreter: RegExp, words: LanguageSnippets][] = [
  * @param bin The node's executable, or the interpreter of a script in `args`.
  */
 export function getLoggingHint(bin: string, args: readonly string[] = []): string {
+  if (basename(bin) === 'npm' && !args.some((arg) => arg === '--silent' || arg === '-s'))
+    return "Pass --silent to npm, which otherwise prints the script's name to stdout.";
   const log = findLanguageSnippets(bin, args)?.log;
   return `Write logs to stderr${log ? `: use ${log}` : ''}.`;
 }
@@ -54,7 +56,8 @@ export function getFlushHint(bin: string, args: readonly string[] = []): string 
  * snippets.
  */
 function findLanguageSnippets(bin: string, args: readonly string[]): LanguageSnippets | undefined {
-  const runsScript = args.some((arg) => existsSync(arg));
+  const isPythonModule = args.includes('-m') && basename(bin).startsWith('python');
+  const runsScript = isPythonModule || args.some((arg) => existsSync(arg));
   const name = basename(runsScript ? bin : (parseShebang(readHead(bin)).at(-1) ?? ''));
   return languages.find(([interpreter]) => interpreter.test(name))?.[1];
 }
