@@ -3,13 +3,23 @@ import { type Static, type TObject, type TProperties, type TSchema, Type } from 
 import { Check, Compile, Errors } from 'typebox/schema';
 import { ExactNumber } from '../wire/exact-json.ts';
 import { formatInexactNumberError, getByJsonPointer } from '../wire/json-value.ts';
+import {
+  createFieldValidator,
+  formatIssue,
+  type ReceivedFields,
+  type SentFields,
+  toTypeBoxFields,
+} from './field-schemas.ts';
 
 /**
  * The schema of a message's payload: all body fields except `type`, `msg_id`, and `in_reply_to`.
  *
- * It is either an object of TypeBox schemas keyed by field name, or one schema from any library
- * that implements Standard Schema (https://standardschema.dev), such as Zod, Valibot, or ArkType.
- * If the schema transforms its input, the machine receives the transformed value.
+ * It is either an object with a schema for each field, or one schema for the whole payload. Both
+ * forms accept any library that implements Standard Schema (https://standardschema.dev), such as
+ * Zod, Valibot, or ArkType. A field can also have a TypeBox schema.
+ *
+ * With a schema for each field, the machine receives the values that were sent, and the defaults of
+ * omitted fields. With one schema for the whole payload, it receives that schema's output.
  */
 export type Shape = TProperties | StandardSchemaV1<unknown, object>;
 
@@ -18,8 +28,18 @@ export type ShapePayload<S extends Shape> =
   S extends StandardSchemaV1<unknown, infer Output>
     ? Output
     : S extends TProperties
-      ? Static<TObject<S>>
+      ? StaticPayload<SentFields<S>>
       : never;
+
+/** The payload type of a validated message. Unlike in `ShapePayload`, defaults have been added. */
+export type ReceivedPayload<S extends Shape> =
+  S extends StandardSchemaV1<unknown, infer Output>
+    ? Output
+    : S extends TProperties
+      ? StaticPayload<ReceivedFields<S>>
+      : never;
+
+type StaticPayload<P> = P extends TProperties ? Static<TObject<P>> : never;
 
 /** The validated body, or an error message. */
 type ValidationResult = object | string;
@@ -46,8 +66,19 @@ export function createBodyValidator(
   headerSchemas: Record<string, TSchema>,
 ): BodyValidator {
   const headerFields = { type: Type.Literal(type), ...headerSchemas };
-  if (!isStandardSchema(shape))
-    return createTypeBoxValidator(Type.Object({ ...headerFields, ...shape }));
+  if (!isStandardSchema(shape)) {
+    const validateBody = createTypeBoxValidator(
+      Type.Object({ ...headerFields, ...toTypeBoxFields(shape) }),
+    );
+    const validateFields = createFieldValidator(shape);
+    if (!validateFields) return validateBody;
+    return (body) => {
+      const withDefaults = validateFields(body);
+      if (typeof withDefaults === 'string') return withDefaults;
+      const checked = validateBody(body);
+      return typeof checked === 'string' ? checked : withDefaults;
+    };
+  }
   const validateHeader = createTypeBoxValidator(Type.Object(headerFields));
   return (body) => {
     const checked = validateHeader(body);
@@ -109,7 +140,7 @@ function validateWithStandardSchema(
   }
   if (result.issues) {
     const [issue] = result.issues;
-    return issue ? `${formatIssuePath(issue)} ${issue.message}` : INVALID_BODY_MESSAGE;
+    return issue ? formatIssue(issue) : INVALID_BODY_MESSAGE;
   }
   const header = {
     type,
@@ -118,9 +149,4 @@ function validateWithStandardSchema(
     ...(repeated_after_ms !== undefined && { repeated_after_ms }),
   };
   return Object.assign(header, result.value);
-}
-
-function formatIssuePath({ path = [] }: StandardSchemaV1.Issue): string {
-  const keys = path.map((segment) => (typeof segment === 'object' ? segment.key : segment));
-  return keys.length === 0 ? 'the body' : `/${keys.map(String).join('/')}`;
 }

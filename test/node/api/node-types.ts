@@ -14,6 +14,8 @@ import {
   RpcError,
   Type,
 } from 'maelstate';
+import { type as arkType } from 'arktype';
+import * as v from 'valibot';
 import { assign, emit, enqueueActions, setup } from 'xstate';
 import { z } from 'zod';
 
@@ -164,6 +166,51 @@ node.createMachine({
     read: { actions: emit(({ event }) => responseTo(event, { value: [] })) },
   },
 });
+
+const fields = {
+  ids: z.array(z.number()),
+  hops: z.number().optional(),
+  times: z.number().default(1),
+  text: z.string().transform((text) => text.length),
+  count: z.coerce.number(),
+  item: z.object({ at: z.date(), data: z.json() }),
+  tags: v.array(v.string()),
+  size: v.optional(v.number(), 1),
+  flag: arkType('boolean'),
+  note: arkType('string').optional(),
+  step: arkType('number').default(1),
+  key: Type.Optional(Type.String()),
+};
+const withFields = defineProtocol({
+  put: request(fields, { ids: fields.ids, hops: fields.hops, times: fields.times }),
+});
+
+type IsSame<A, B> = [A, B] extends [B, A] ? true : false;
+
+export const hasFieldTypes: IsSame<
+  EventOf<typeof withFields, 'put'>['body'],
+  {
+    type: 'put';
+    msg_id: number;
+    ids: number[];
+    hops?: number | null;
+    times: number;
+    text: string;
+    count: number;
+    item: { at: string; data: Json };
+    tags: string[];
+    size: number;
+    flag: boolean;
+    note?: string | null;
+    step: number;
+    key?: string;
+  }
+> = true;
+
+const fieldNode = setup({ schemas: withFields, types: {} as NodeTypes<typeof withFields> });
+fieldNode.createMachine({ on: { put: { actions: reply(() => ({ ids: [1] })) } } });
+// @ts-expect-error -- an item of a reply field has the wrong type
+fieldNode.createMachine({ on: { put: { actions: reply(() => ({ ids: ['x'] })) } } });
 
 export const wrappedResponseTo: typeof responseTo = (asked, parts) => {
   const response = responseTo(asked, parts);

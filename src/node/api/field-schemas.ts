@@ -1,0 +1,177 @@
+// Standard Schemas for single fields of a payload, as in `request({ ids: z.array(z.number()) })`.
+//
+// Such a schema validates its field, but doesn't convert it. Programs rely on getting the value that
+// was sent: they store keys that the schema would strip, or parse the value themselves.
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { type TOptional, type TProperties, type TSchema, type TUnsafe, Type } from 'typebox';
+import { copyJson } from '../wire/copy-json.ts';
+import { getOwn } from '../wire/get-own.ts';
+import type { Json } from '../wire/json-value.ts';
+
+/** The result of ArkType's `optional()` and `default()`, which isn't a schema itself. */
+type ArkTypeProperty<S = StandardSchemaV1> = readonly [S, '?'] | readonly [S, '=', unknown];
+
+/** The values that a field's Standard Schema accepts, or `unknown` for a TypeBox schema. */
+type FieldInput<F> = F extends { '~optional': true }
+  ? unknown
+  : F extends ArkTypeProperty<infer S>
+    ? FieldInput<S> | undefined
+    : F extends StandardSchemaV1
+      ? StandardSchemaV1.InferInput<F>
+      : unknown;
+
+/** The value that replaces an omitted field. It includes `undefined` if there is no default. */
+type FieldDefault<F> = F extends StandardSchemaV1
+  ? StandardSchemaV1.InferOutput<F>
+  : F extends readonly [infer S, '=', unknown]
+    ? FieldInput<S>
+    : undefined;
+
+type ReplaceDates<T, Replacement> = T extends Date
+  ? Replacement
+  : T extends Json
+    ? T
+    : T extends object
+      ? { [K in keyof T]: ReplaceDates<T[K], Replacement> }
+      : T;
+
+type TypeBoxField<T> = undefined extends T ? TOptional<TUnsafe<NonNullable<T> | null>> : TUnsafe<T>;
+
+/** TypeBox schemas with the types that a sender can use for the fields. */
+export type SentFields<P> = {
+  [K in keyof P]: unknown extends FieldInput<P[K]>
+    ? P[K]
+    : TypeBoxField<ReplaceDates<FieldInput<P[K]>, Date | string>>;
+};
+
+type WithDefault<T, Default> = undefined extends T
+  ? undefined extends Default
+    ? T
+    : Exclude<T, undefined> | Default
+  : T;
+
+/** TypeBox schemas with the types of the fields in an event. */
+export type ReceivedFields<P> = {
+  [K in keyof P]: unknown extends FieldInput<P[K]>
+    ? P[K]
+    : TypeBoxField<ReplaceDates<WithDefault<FieldInput<P[K]>, FieldDefault<P[K]>>, string>>;
+};
+
+type Validate = StandardSchemaV1.Props['validate'];
+
+/** Returns the validator of a field's Standard Schema, or `undefined` for a TypeBox schema. */
+function getValidator(field: unknown): Validate | undefined {
+  if (Array.isArray(field)) {
+    const [schema, , fallback] = field;
+    const validate = getValidator(schema);
+    const getDefault = () => (typeof fallback === 'function' ? fallback() : fallback);
+    return (
+      validate && ((value) => (value === undefined ? { value: getDefault() } : validate(value)))
+    );
+  }
+  const schema = Object(field);
+  // `Type.Optional` turns any schema into a TypeBox schema.
+  if (!('~standard' in schema) || '~optional' in schema) return undefined;
+  return (value) => schema['~standard'].validate(value);
+}
+
+const JSON_TYPES = new Set(['array', 'boolean', 'null', 'number', 'object', 'string']);
+
+/**
+ * Replaces each Standard Schema with a TypeBox schema for the checks that its validator can't make.
+ * A schema that coerces accepts values of other types, which would reach the machine unconverted,
+ * and a schema for any value accepts an omitted field.
+ */
+export function toTypeBoxFields(fields: TProperties): TProperties {
+  const replace = (field: TSchema): TSchema => {
+    // Zod and Valibot name a schema's kind in `type`, and ArkType in `expression`.
+    const { type = '', expression } = field as { type?: string; expression?: string };
+    if (JSON_TYPES.has(type)) return { type };
+    const acceptsAnyValue = type === 'any' || type === 'unknown' || expression === 'unknown';
+    return acceptsAnyValue ? Type.Unknown() : Type.Optional(Type.Unknown());
+  };
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, field]) => [
+      name,
+      getValidator(field) ? replace(field) : field,
+    ]),
+  );
+}
+
+/** Validates fields. Returns the body with the defaults of omitted fields, or an error message. */
+type FieldValidator = (body: object) => object | string;
+
+/**
+ * Creates a validator for the fields that have a Standard Schema, if there are any.
+ *
+ * @param onSkip Called with the name of a field that passes because its schema is asynchronous.
+ */
+export function createFieldValidator(
+  fields: TProperties,
+  onSkip?: (name: string) => void,
+): FieldValidator | undefined {
+  const checks = Object.entries(fields).flatMap(([name, field]) => {
+    const validate = getValidator(field);
+    if (!validate) return [];
+    const run: SyncValidate = (value) => {
+      const result = validate(value);
+      if (!('then' in result)) return result;
+      result.catch(() => {}); // Zod also returns a promise if a callback throws.
+      onSkip?.(name);
+      return undefined;
+    };
+    return [{ name, run }];
+  });
+  if (checks.length === 0) return undefined;
+  return (body) => {
+    let result: object | string = body;
+    for (const { name, run } of checks) {
+      result = validateField(result, name, run);
+      if (typeof result === 'string') break;
+    }
+    return result;
+  };
+}
+
+/** Returns `undefined` if the schema has no synchronous result. */
+type SyncValidate = (value: unknown) => StandardSchemaV1.Result<unknown> | undefined;
+
+/** Matches what Zod, Valibot, and ArkType expect for a `Date`, which arrives as a string. */
+const EXPECTS_DATE = /^date$|^(a )?Date\b/;
+
+const isAboutDate = (issue: object) => EXPECTS_DATE.test(String(Reflect.get(issue, 'expected')));
+
+function validateField(body: object, name: string, validate: SyncValidate): object | string {
+  const value = getOwn(body as Record<string, unknown>, name);
+  try {
+    if (value === undefined)
+      return addDefault(body, name, validate) ?? `the body must have required properties ${name}`;
+    const issue = validate(value)?.issues?.find((found) => !isAboutDate(found));
+    if (!issue) return body;
+    // Many clients encode a missing value as `null`.
+    return (value === null && addDefault(body, name, validate)) || formatIssue(issue, [name]);
+  } catch (error) {
+    // A transform such as `JSON.parse` throws for bad input, which must not crash the node.
+    return formatIssue({ message: `is invalid: ${error}` }, [name]);
+  }
+}
+
+/** Returns the body with a field's default if it has one, or `undefined` if the field is required. */
+function addDefault(body: object, name: string, validate: SyncValidate): object | undefined {
+  const result = validate(undefined);
+  if (!result || result.issues) return undefined;
+  // Like a value that was sent, the default must be JSON, because a service writes it to its log.
+  return result.value === undefined ? body : { ...body, [name]: copyJson(result.value) };
+}
+
+/** Formats a Standard Schema's issue, starting with the JSON pointer of the invalid value. */
+export function formatIssue(
+  { path = [], message }: StandardSchemaV1.Issue,
+  parents: string[] = [],
+): string {
+  const keys = Array.from(path, (segment) =>
+    String(typeof segment === 'object' ? segment.key : segment),
+  );
+  const pointer = [...parents, ...keys].map((key) => `/${key}`).join('');
+  return `${pointer || 'the body'} ${message}`;
+}

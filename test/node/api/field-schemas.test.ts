@@ -1,0 +1,121 @@
+import { describe, expect, it } from '@jest/globals';
+import { type } from 'arktype';
+import { defineProtocol, message, request, Type } from 'maelstate';
+import * as v from 'valibot';
+import { z } from 'zod';
+
+/** Sends a value in the field `x`. Returns the fields that the machine gets, or the rejection. */
+function receive(schema: object, x: unknown, declare: typeof message = request): unknown {
+  const { decode } = defineProtocol({ put: declare({ x: schema }) });
+  const body = JSON.parse(JSON.stringify({ type: 'put', msg_id: 1, x }));
+  const result = decode({ src: 'n1', dest: 'n0', body });
+  if ('text' in result) return `error ${result.code}: ${result.text}`;
+  const { type: _, msg_id: __, ...fields } = result.body;
+  return fields;
+}
+
+const libraries = {
+  Zod: {
+    numbers: z.array(z.number()),
+    optional: z.number().optional(),
+    withDefault: z.number().default(1),
+    anything: z.unknown(),
+    date: z.date(),
+    item: z.object({ id: z.string().trim(), at: z.date() }),
+    parsed: z.string().transform(Number),
+  },
+  Valibot: {
+    numbers: v.array(v.number()),
+    optional: v.optional(v.number()),
+    withDefault: v.optional(v.number(), 1),
+    anything: v.any(),
+    date: v.date(),
+    item: v.object({ id: v.pipe(v.string(), v.trim()), at: v.date() }),
+    parsed: v.pipe(v.string(), v.transform(Number)),
+  },
+  ArkType: {
+    numbers: type('number[]'),
+    optional: type('number').optional(),
+    withDefault: type('number').default(1),
+    anything: type('unknown'),
+    date: type('Date'),
+    item: type({ id: 'string.trim', at: 'Date', '+': 'delete' }),
+    parsed: type('string.numeric.parse'),
+  },
+};
+
+const rejection = (text: string) => expect.stringMatching(`^error 12: put: ${text}`);
+
+describe.each(Object.entries(libraries))('a field with a schema from %s', (_, schemas) => {
+  it.each([
+    ['request', request],
+    ['message', message],
+  ])('is validated in a %s', (__, declare) => {
+    expect(receive(schemas.numbers, [1], declare)).toEqual({ x: [1] });
+    expect(receive(schemas.numbers, [1, 'x'], declare)).toEqual(rejection('/x/1 .*number'));
+    expect(receive(schemas.numbers, null, declare)).toEqual(rejection('/x '));
+  });
+
+  it.each(['numbers', 'anything', 'date'] as const)('is required if it accepts %s', (name) => {
+    expect(receive(schemas[name], undefined)).toEqual(rejection('.*required properties x'));
+  });
+
+  it('can be omitted or null if it is optional', () => {
+    expect(receive(schemas.optional, undefined)).toStrictEqual({});
+    expect(receive(schemas.optional, null)).toEqual({ x: null });
+    expect(receive(schemas.optional, 2)).toEqual({ x: 2 });
+    expect(receive(schemas.optional, 'x')).toEqual(rejection('/x .*number'));
+  });
+
+  it('gets its default if it is omitted or null', () => {
+    const received = [undefined, null, 0].map((x) => receive(schemas.withDefault, x));
+    expect(received).toEqual([{ x: 1 }, { x: 1 }, { x: 0 }]);
+  });
+
+  it('reaches the machine as it was sent', () => {
+    const item = { id: ' a ', at: new Date(0).toJSON(), undeclared: true };
+    expect(receive(schemas.item, item)).toEqual({ x: item });
+    expect(receive(schemas.item, { ...item, id: 1 })).toEqual(rejection('/x/id '));
+    expect(receive(schemas.parsed, '5')).toEqual({ x: '5' });
+  });
+});
+
+it("a field's schema that coerces does not let another type through", () => {
+  expect(receive(z.coerce.number(), 5)).toEqual({ x: 5 });
+  expect(receive(z.coerce.number(), '5')).toEqual(rejection('/x must be number'));
+  expect(receive(z.coerce.string(), undefined)).toEqual(rejection('.*required properties x'));
+});
+
+it("a field's default is JSON", () => {
+  const schema = z.date().default(new Date(0));
+  expect(receive(schema, undefined)).toEqual({ x: '1970-01-01T00:00:00.000Z' });
+});
+
+it('a field inside Type.Optional can be omitted', () => {
+  for (const schema of [z.number(), v.number()])
+    expect(receive(Type.Optional(schema), undefined)).toEqual({});
+});
+
+it('a payload with Standard Schema fields still validates its TypeBox fields and msg_id', () => {
+  const { decode } = defineProtocol({ put: request({ a: z.string(), b: Type.Integer() }) });
+  const send = (fields: object) =>
+    decode({ src: 'c1', dest: 'n0', body: { type: 'put', msg_id: 1, a: '', b: 1, ...fields } });
+  expect(send({})).toMatchObject({ body: { a: '', b: 1 } });
+  expect(send({ b: 0.5 })).toMatchObject({ text: expect.stringContaining('/b') });
+  expect(send({ msg_id: 'x' })).toMatchObject({ text: expect.stringContaining('/msg_id') });
+});
+
+it("a message is rejected if a field's schema throws", () => {
+  const schema = v.pipe(v.string(), v.transform(JSON.parse));
+  expect(receive(schema, '{')).toEqual(rejection('/x is invalid: SyntaxError'));
+});
+
+const asyncSchema = v.pipeAsync(
+  v.optional(v.string()),
+  v.checkAsync(() => Promise.reject(new Error('down'))),
+);
+
+it('a field with an asynchronous schema is required, and accepts any value', () => {
+  expect(receive(asyncSchema, 1)).toEqual({ x: 1 });
+  expect(receive(asyncSchema, undefined)).toEqual(rejection('.*required properties x'));
+});
