@@ -107,7 +107,8 @@ function compileValidator(schema: TObject): (body: object) => boolean {
   return (body) => validator.Check(body);
 }
 
-function isStandardSchema(shape: Shape): shape is StandardSchemaV1<unknown, object> {
+/** Returns whether a shape is one schema for the whole payload. */
+export function isStandardSchema(shape: Shape): shape is StandardSchemaV1<unknown, object> {
   return '~standard' in shape;
 }
 

@@ -1,8 +1,12 @@
-import { describe, expect, it } from '@jest/globals';
+import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { type } from 'arktype';
-import { defineProtocol, message, request, Type } from 'maelstate';
+import { defineProtocol, message, reply, request, Type } from 'maelstate';
+import { startNode } from 'maelstate/testing';
 import * as v from 'valibot';
+import { setup } from 'xstate';
 import { z } from 'zod';
+
+afterEach(() => void jest.restoreAllMocks());
 
 /** Sends a value in the field `x`. Returns the fields that the machine gets, or the rejection. */
 function receive(schema: object, x: unknown, declare: typeof message = request): unknown {
@@ -12,6 +16,17 @@ function receive(schema: object, x: unknown, declare: typeof message = request):
   if ('text' in result) return `error ${result.code}: ${result.text}`;
   const { type: _, msg_id: __, ...fields } = result.body;
   return fields;
+}
+
+/** Makes a node send each value in the field `x` of a reply. Returns the fields and the node's log. */
+async function sendReplies(shape: Parameters<typeof message>[0], values: unknown[]) {
+  jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const schemas = defineProtocol({ get: request({}, shape) });
+  const actions = reply(({ event }: any) => ({ x: values[event.body.index] }) as never);
+  const node = startNode(setup({ schemas }).createMachine({ on: { get: { actions } } } as any));
+  const sent: unknown[] = [];
+  for (const index of values.keys()) sent.push((await node.ask({ type: 'get', index }))['x']);
+  return { sent, logs: node.logs };
 }
 
 const libraries = {
@@ -72,6 +87,19 @@ describe.each(Object.entries(libraries))('a field with a schema from %s', (_, sc
     expect(received).toEqual([{ x: 1 }, { x: 1 }, { x: 0 }]);
   });
 
+  it('causes one warning if replies do not match, but they are still sent', async () => {
+    const values = [[1], [1, 'x'], ['y']];
+    expect(await sendReplies({ x: schemas.numbers }, values)).toEqual({
+      sent: values,
+      logs: [expect.stringMatching(/"get_ok" was sent, but .*: \/x\/1 .*number/)],
+    });
+  });
+
+  it('causes no warning for a reply that omits an optional value or encodes it', async () => {
+    const { logs } = await sendReplies({ x: schemas.optional }, [undefined, { toJSON: () => 1 }]);
+    expect(logs).toEqual([]);
+  });
+
   it('reaches the machine as it was sent', () => {
     const item = { id: ' a ', at: new Date(0).toJSON(), undeclared: true };
     expect(receive(schemas.item, item)).toEqual({ x: item });
@@ -118,4 +146,17 @@ const asyncSchema = v.pipeAsync(
 it('a field with an asynchronous schema is required, and accepts any value', () => {
   expect(receive(asyncSchema, 1)).toEqual({ x: 1 });
   expect(receive(asyncSchema, undefined)).toEqual(rejection('.*required properties x'));
+});
+
+it('a node warns once that it skips an asynchronous schema', async () => {
+  jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const schemas = defineProtocol({ put: message({ x: asyncSchema, y: z.string() }) });
+  const node = startNode(setup({ schemas }).createMachine({}), { nodeIds: ['n0', 'n1'] });
+  for (const x of ['a', 'b']) await node.tell({ type: 'put', x, y: '' });
+  expect(node.logs).toEqual([expect.stringMatching(/"x" of "put" isn't validated/)]);
+});
+
+it('other schemas of a reply are only type-checked', async () => {
+  for (const shape of [{ x: Type.Number() }, z.object({ x: z.number() })])
+    expect(await sendReplies(shape, ['x'])).toEqual({ sent: ['x'], logs: [] });
 });
