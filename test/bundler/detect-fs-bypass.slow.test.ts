@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { runInThisContext } from 'node:vm';
 import { afterAll, expect, it } from '@jest/globals';
 import { canBypassFs } from '../../src/bundler/node-file.ts';
-import { PrivateFiles } from '../../src/harness/runner/simulation/twin/private-files.ts';
+import { PrivateFiles } from '../../src/harness/runner/simulation/legacy/private-files.ts';
 
 // Rolldown doesn't work in Jest's sandbox.
 const { createRequire } = runInThisContext('process').getBuiltinModule('node:module');

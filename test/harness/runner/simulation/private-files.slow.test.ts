@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, expect, it, jest } from '@jest/globals';
 import fc from 'fast-check';
 import { simulate } from 'maelstate/testing';
-import { PrivateFiles } from '../../../../src/harness/runner/simulation/twin/private-files.ts';
+import { PrivateFiles } from '../../../../src/harness/runner/simulation/legacy/private-files.ts';
 import { CURRENT_RELEASE, findRelease } from '../../../support/releases.ts';
 import { runs, some } from '../../../support/runs.ts';
 

@@ -1,6 +1,3 @@
-// The twin exists only for compatibility: without it, released programs whose invariants use classes
-// or module variables would get wrong verdicts. It is frozen, so add no patterns or patched functions.
-//
 // An invariant is one function for all nodes, so it belongs to one instance of the module. If each
 // node has its own instance, `instanceof` fails for the nodes' classes, their symbols differ, and a
 // ghost variable, which actions write only for the invariant to read, stays empty.

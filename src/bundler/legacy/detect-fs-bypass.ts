@@ -1,7 +1,10 @@
+// This search exists only for the simulator's twin, in `src/harness/runner/simulation/legacy/`. A
+// program needs it if it has its own invariant and accesses files in a way that the twin's private
+// copies can't follow. It is frozen, so add no patterns.
 import type { PluginContext } from 'rolldown';
 import type { ESTree } from 'rolldown/utils';
 import { findInstalledPackage, isOwnFile } from '../packages/installed-package.ts';
-import { ENTRY_ID } from './bundle.ts';
+import { ENTRY_ID } from '../rolldown/bundle.ts';
 
 /**
  * The end of the name of a module that accesses files without `node:fs`. The import graph would miss

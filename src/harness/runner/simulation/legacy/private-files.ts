@@ -1,4 +1,4 @@
-// Private copies of files for the twin, which exists only for compatibility (see `invariant-twin.ts`).
+// Private copies of files for the twin, which exists only for compatibility (see `index.ts`).
 //
 // Only the patched `fs` functions see the copies. Writes through native addons, shared descriptors,
 // exit listeners, and rarer functions such as `mkdtempSync` reach the real files. The copy of a link
