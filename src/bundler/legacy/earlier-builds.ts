@@ -1,5 +1,7 @@
-import { type NodeModule, toNodeDefinition } from '../node/api/define-node.ts';
-import { receiveHandover } from './handover.ts';
+// This exists only for compatibility. It is needed to run or plan a machine of durable actors that
+// `maelstate build` wrote before built files had a `Handover`.
+import { type NodeModule, toNodeDefinition } from '../../node/api/define-node.ts';
+import { receiveHandover } from '../handover.ts';
 
 /**
  * Matches `.view` in the last statement of a file that was built before `Handover` existed:
