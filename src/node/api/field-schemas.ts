@@ -3,7 +3,14 @@
 // Such a schema validates its field, but doesn't convert it. Programs rely on getting the value that
 // was sent: they store keys that the schema would strip, or parse the value themselves.
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { type TOptional, type TProperties, type TSchema, type TUnsafe, Type } from 'typebox';
+import {
+  type TOptional,
+  type TProperties,
+  type TSchema,
+  type TUnknown,
+  type TUnsafe,
+  Type,
+} from 'typebox';
 import { copyJson } from '../wire/copy-json.ts';
 import { getOwn } from '../wire/get-own.ts';
 import type { Json } from '../wire/json-value.ts';
@@ -27,21 +34,26 @@ type FieldDefault<F> = F extends StandardSchemaV1
     ? FieldInput<S>
     : undefined;
 
-type ReplaceDates<T, Replacement> = T extends Date
-  ? Replacement
+type ReplaceDates<T> = T extends Date
+  ? string
   : T extends Json
     ? T
     : T extends object
-      ? { [K in keyof T]: ReplaceDates<T[K], Replacement> }
+      ? { [K in keyof T]: ReplaceDates<T[K]> }
       : T;
 
 type TypeBoxField<T> = undefined extends T ? TOptional<TUnsafe<NonNullable<T> | null>> : TUnsafe<T>;
 
-/** TypeBox schemas with the types that a sender can use for the fields. */
+/**
+ * TypeBox schemas with the types that a sender can use for the fields. They stay as loose as TypeBox
+ * infers them, because programs send values such as a `Json[]` for `z.array(z.number())`.
+ */
 export type SentFields<P> = {
   [K in keyof P]: unknown extends FieldInput<P[K]>
     ? P[K]
-    : TypeBoxField<ReplaceDates<FieldInput<P[K]>, Date | string>>;
+    : undefined extends FieldInput<P[K]>
+      ? TOptional<TUnknown>
+      : P[K];
 };
 
 type WithDefault<T, Default> = undefined extends T
@@ -54,7 +66,7 @@ type WithDefault<T, Default> = undefined extends T
 export type ReceivedFields<P> = {
   [K in keyof P]: unknown extends FieldInput<P[K]>
     ? P[K]
-    : TypeBoxField<ReplaceDates<WithDefault<FieldInput<P[K]>, FieldDefault<P[K]>>, string>>;
+    : TypeBoxField<ReplaceDates<WithDefault<FieldInput<P[K]>, FieldDefault<P[K]>>>>;
 };
 
 type Validate = StandardSchemaV1.Props['validate'];

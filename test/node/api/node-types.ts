@@ -209,8 +209,10 @@ export const hasFieldTypes: IsSame<
 
 const fieldNode = setup({ schemas: withFields, types: {} as NodeTypes<typeof withFields> });
 fieldNode.createMachine({ on: { put: { actions: reply(() => ({ ids: [1] })) } } });
-// @ts-expect-error -- an item of a reply field has the wrong type
-fieldNode.createMachine({ on: { put: { actions: reply(() => ({ ids: ['x'] })) } } });
+const storedIds: readonly Json[] = [1];
+fieldNode.createMachine({ on: { put: { actions: reply(() => ({ ids: storedIds })) } } });
+// @ts-expect-error -- a required field of the reply is missing
+fieldNode.createMachine({ on: { put: { actions: reply(() => ({ hops: 1 })) } } });
 
 export const wrappedResponseTo: typeof responseTo = (asked, parts) => {
   const response = responseTo(asked, parts);
