@@ -66,6 +66,15 @@ it('a leader that has dropped `previous` also sends the migrated state', () => {
   expect(returnWith(withoutPrevious)).toEqual({ total: 100 });
 });
 
+it('with strictData, a follower without `previous` gets a migrated state that has a Set', () => {
+  const options = { version: 2, strictData: true };
+  const migrate = ({ total }: any) => ({ total: total * 100, tags: new Set(['a']) });
+  const next = defineStore(initial, put, { ...options, previous, migrate });
+  const { returnWith } = missMigration(next, false);
+  const state = returnWith(defineStore(initial, put, options));
+  expect(state).toEqual({ total: 100, tags: new Set(['a']) });
+});
+
 it('a follower that has the migration keeps a value that a snapshot would lose', () => {
   const { write, returnWith } = missMigration(toCents, false);
   write('date');
