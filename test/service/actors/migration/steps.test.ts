@@ -176,3 +176,24 @@ test('plan shows that a step under the old version number is skipped', async () 
   const { steps } = await deploy(await startWith(create(1)), create(2), { migrate });
   expect(steps).toMatchObject([{ what: expect.stringContaining('migrate[1] is skipped') }]);
 });
+
+test('a service warns at a limited rate about a step that an earlier deployment omitted', async () => {
+  const fixture = await startWith(create(1), 'add');
+  for (let id = 2; id <= 30; id++) await fixture.start(`${id}`);
+  await deploy(fixture, create(2, 100));
+  for (let id = 1; id <= 30; id++) await fixture.send(`${id}`, { type: 'add' });
+  await deploy(fixture, create(3, 100), { migrate: { 2: scale(100), 3: scale(1) } });
+  const warnings = fixture.logs.filter((text) => text.includes('is skipped'));
+  expect(warnings).toEqual(
+    Array.from({ length: 11 }, () => expect.stringContaining('migrate[2] is skipped, because')),
+  );
+  expect(fixture.view('1').context).toEqual({ total: 101 });
+});
+
+test('a service does not warn about a step that runs, or that a new actor never needed', async () => {
+  const fixture = await startWith(create(1), 'add');
+  await deploy(fixture, create(2, 100), { migrate: { 2: scale(100) } });
+  await fixture.send('2', { type: 'add' });
+  await deploy(fixture, create(3, 100), { migrate: { 2: scale(100), 3: scale(1) } });
+  expect(fixture.logs.filter((text) => text.includes('is skipped'))).toEqual([]);
+});

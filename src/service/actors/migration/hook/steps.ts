@@ -130,18 +130,16 @@ function getBaseline(table: MigrationSteps, { formatVersion, own }: LineageView)
   return keys.toSorted(byNumber);
 }
 
-/** Describes the steps that ran for an actor, and the steps that it only counts as having. */
-export function describeSteps(
+/** Describes the steps that an actor only counts as having, because a module without a table wrote it. */
+export function describeSkippedSteps(
   actor: PersistedActor,
   module: MachineModule | undefined,
   ran: readonly PendingStep[] = [],
 ): string[] {
-  const names = ran.map(({ name }) => name);
-  if (actor.steps || actor.status !== 'active') return names;
-  const skipped = (listSteps(module) ?? [])
-    .filter((key) => !names.includes(`migrate[${key}]`))
+  if (actor.steps || actor.status !== 'active') return [];
+  return (listSteps(module) ?? [])
+    .filter((key) => !ran.some(({ name }) => name === `migrate[${key}]`))
     .map((key) => `migrate[${key}] is skipped, because the actor already reached version ${key}`);
-  return [...skipped, ...names];
 }
 
 /** Runs steps in order, each with the result of the previous one, and returns their combined result. */
