@@ -248,3 +248,18 @@ test.each([
     write.mockRestore();
   }
 });
+
+test.each([
+  ['one machine', cart],
+  ['a group', { cart }],
+])('the warning about memory for %s names postgres only if it is undefined', async (_, source) => {
+  const getWarning = async (options: object) => {
+    const logged: string[] = [];
+    await (
+      await serve(source as typeof cart, { ...options, log: (text) => logged.push(text) })
+    ).close();
+    return logged.find((text) => text.includes('in memory only'));
+  };
+  expect(await getWarning({ postgres: undefined })).toContain('The postgres option is undefined');
+  expect(await getWarning({})).not.toContain('postgres');
+});
