@@ -263,3 +263,17 @@ test.each([
   expect(await getWarning({ postgres: undefined })).toContain('The postgres option is undefined');
   expect(await getWarning({})).not.toContain('postgres');
 });
+
+test('calls that come after close(), or that it interrupts, fail immediately with error 11', async () => {
+  const shop = await serve({ cart, locks }, { ...quiet, totalTimeoutMs: 600_000 });
+  const waiting = shop.cart.waitFor('42', 'open').catch((error) => error);
+  await shop.close();
+  const calls = [
+    shop.cart.send('42', { type: 'add', item: 'tea' }),
+    shop.cart.get('42'),
+    shop.cart.waitFor('42', 'open'),
+    shop.locks.acquire({ lock: 'backup', owner: 'ann' }),
+  ];
+  const errors = await Promise.all([waiting, ...calls.map((call) => call.catch((error) => error))]);
+  for (const error of errors) expect(error).toMatchObject({ code: 11, isDefinite: true });
+});
