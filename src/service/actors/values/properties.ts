@@ -12,6 +12,17 @@ export const isError = (value: unknown): value is Error =>
   isObject(value) &&
   (value instanceof Error || ['Error', 'DOMException'].includes(getBuiltInTag(value)));
 
+/**
+ * Returns an error's message, or its name if the message is empty, which would look like no error. A
+ * system error's code is more specific than its name: if no address of a host accepts a connection, the error
+ * is an `AggregateError` with the code `ECONNREFUSED`.
+ */
+export function getMessageOrName(error: Error): string {
+  if (error.message) return error.message;
+  const { code } = error as { code?: unknown };
+  return typeof code === 'string' && /^E[A-Z]+$/.test(code) ? code : error.name || 'Error';
+}
+
 /** Returns whether a value is an object literal from any realm, or has no prototype. */
 export function isPlainObject(value: unknown): value is Record<string, unknown> {
   if (!isObject(value) || getBuiltInTag(value) !== 'Object') return false;
@@ -78,7 +89,7 @@ export class ValueError extends TypeError {
 
   /** Prepends a step to the path of a caught error. Other errors come from getters or proxies. */
   static at(step: string, error: unknown): ValueError {
-    const reason = `reading it threw${isError(error) ? ` "${error.message}"` : ''}`;
+    const reason = `reading it threw${isError(error) ? ` "${getMessageOrName(error)}"` : ''}`;
     const located = error instanceof ValueError ? error : new ValueError(reason, undefined);
     located.path = step + located.path;
     return located;

@@ -18,6 +18,7 @@ const readers = {
   ],
   text: (error: any) => (error instanceof Error ? error.message : String(error)),
   status: (error: any) => error.status === 429,
+  whole: (error: unknown) => error,
 };
 export type Reader = keyof typeof readers;
 

@@ -48,6 +48,7 @@ const reasons: Record<Reader, unknown[]> = {
     Object.create(null),
     [{ toString: 1, at: new Date(0) }],
   ],
+  whole: [new RangeError(), Object.assign(new AggregateError([]), { code: 'ECONNREFUSED' })],
 };
 
 // The oracle is the recorded actor: each generated test expects the context that it ended with.

@@ -117,3 +117,50 @@ test('an error without a message is shown by its system code, also in the histor
     await jobs.close();
   }
 });
+
+class OutOfStock extends Error {
+  override name = 'OutOfStock';
+}
+
+test.each([
+  ['OutOfStock', new OutOfStock()],
+  ['TypeError', new TypeError()],
+  ["''", ''],
+])('a failed actor shows %s if its error has no message', async (text, error) => {
+  const invoke = { src: fromPromise(() => Promise.reject(error)) };
+  const jobs = await serve(createMachine({ id: 'job', invoke }), { log() {} });
+  try {
+    await jobs.start('42');
+    await eventually(async () => expect(await jobs.get('42')).toMatchObject({ error: text }));
+    expect((await jobs.actor('42')).getSnapshot().error).toBe(text);
+    expect((await jobs.list().next()).value).toMatchObject({ error: text });
+  } finally {
+    await jobs.close();
+  }
+});
+
+test('a context, the history, and a rejection show the name of an error without a message', async () => {
+  const refuse = assign(() => {
+    throw new OutOfStock();
+  });
+  const machine = createMachine({
+    id: 'job',
+    invoke: {
+      src: fromPromise(() => Promise.reject(new OutOfStock())),
+      onError: { actions: assign({ error: ({ event }) => event.error }) },
+    },
+    on: { reserve: { actions: refuse } },
+  });
+  const jobs = await serve(machine, { log() {} });
+  try {
+    await jobs.start('42');
+    await eventually(async () =>
+      expect((await jobs.get('42')).context).toEqual({ error: 'OutOfStock' }),
+    );
+    const { entries } = await jobs.history('42');
+    expect(entries.at(-1)).toMatchObject({ events: [{ error: 'OutOfStock' }] });
+    await expect(jobs.send('42', { type: 'reserve' })).rejects.toThrow('changed: OutOfStock');
+  } finally {
+    await jobs.close();
+  }
+});

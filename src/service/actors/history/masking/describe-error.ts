@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { UNPRINTABLE } from '../../../../node/runtime/log-text.ts';
-import { isError, isPlainObject } from '../../values/properties.ts';
+import { getMessageOrName, isError, isPlainObject } from '../../values/properties.ts';
 import { maskText } from './mask-text.ts';
 import { maskPrintedUrls, maskUrlsInText } from './mask-url.ts';
 
@@ -9,23 +9,19 @@ import { maskPrintedUrls, maskUrlsInText } from './mask-url.ts';
 /** Limits for printing a thrown value, which can be arbitrarily large. */
 const PRINT_LIMITS = { depth: 1, maxArrayLength: 10, maxStringLength: 1000 };
 
-/** Returns the message of an error, or a description of any other thrown value. Never throws. */
+/**
+ * Returns the message of an error, or a description of any other thrown value. Never throws, and never
+ * returns an empty string.
+ */
 export function getErrorMessage(error: unknown): string {
   try {
-    const message: unknown = isError(error) ? (getCodeIfBlank(error) ?? error.message) : error;
+    const message: unknown = isError(error) ? getMessageOrName(error) : error;
     // `String()` would expand every element of an array, and returns "[object Object]" for a plain object.
     const isData = Array.isArray(message) || isPlainObject(message);
-    return isData ? describeError(message) : maskText(String(maskPrintedUrls(message)));
+    return (!isData && maskText(String(maskPrintedUrls(message)))) || describeError(message);
   } catch {
     return describeError(error);
   }
-}
-
-/** If no address of a host accepts a connection, the error has a code such as `ECONNREFUSED`, but no message. */
-export function getCodeIfBlank(error: unknown): string | undefined {
-  if (!isError(error) || error.message !== '') return undefined;
-  const { code } = error as { code?: unknown };
-  return typeof code === 'string' && /^E[A-Z]+$/.test(code) ? code : undefined;
 }
 
 /**
@@ -38,7 +34,7 @@ export function getMessageAndStack(error: unknown): string {
     if (Array.isArray(message) || isPlainObject(message))
       return `An object with the keys ${inspect(Object.keys(message), PRINT_LIMITS)}`;
     // The message of an `AggregateError` is often empty.
-    const text = getErrorMessage(message) || maskText(String(error));
+    const text = message === '' ? maskText(String(error)) : getErrorMessage(message);
     return maskUrlsInText(text) + getStackFrames(error);
   } catch {
     return UNPRINTABLE;
