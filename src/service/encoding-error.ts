@@ -5,5 +5,5 @@ import type { Body } from '../node/wire/message.ts';
 export const createEncodingErrorBody = (error: unknown): Body => ({
   type: 'error',
   code: errorCodes.crash,
-  text: `The request was processed, but its response cannot be encoded: ${(error as Error).message}`,
+  text: `The request was processed, but its response cannot be encoded: ${(error as Error).message || (error as Error).name}`,
 });

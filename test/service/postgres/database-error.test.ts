@@ -36,3 +36,7 @@ test.each([
 test('a network error whose code looks like an SQLSTATE has an unknown outcome', () => {
   expect(new DatabaseError({ code: 'EPIPE', message: 'write EPIPE' }, true)).toMatchObject(unknown);
 });
+
+test('a driver error without a message or a code is shown by its name', () => {
+  expect(new DatabaseError(new RangeError(), false).message).toBe('PostgreSQL: RangeError');
+});
