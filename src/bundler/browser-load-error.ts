@@ -28,7 +28,7 @@ const WORKER_SOURCE = `(() => {
     } catch (error) {
       // Any other missing global, such as document, can exist in a browser.
       if (error instanceof ReferenceError && ![...nodeGlobals, 'module'].includes(error.message.split(' ')[0])) return;
-      return String(error?.message ?? error);
+      return String(error?.message || error);
     }
   };
   const problem = load();

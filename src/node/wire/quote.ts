@@ -8,7 +8,7 @@ export function quote(value: unknown): string {
   try {
     text = stringifyExact(value) ?? String(value);
   } catch (error) {
-    text = `a value that cannot be printed (${(error as Error).message})`;
+    text = `a value that cannot be printed (${(error as Error).message || (error as Error).name})`;
   }
   return clip(text);
 }
