@@ -1,3 +1,5 @@
+import { takeStart } from '../../node/wire/quote.ts';
+
 /** Size limits for truncating a JSON value. */
 interface TruncationLimits {
   /** Maximum number of elements in an array or properties in an object. */
@@ -27,5 +29,5 @@ export function stringifyTruncated(value: unknown, { items, text }: TruncationLi
 
 /** Truncates a string that exceeds `length` characters and appends its original length. */
 export function truncateWithLength(text: string, length: number): string {
-  return text.length > length ? `${text.slice(0, length)}… (${text.length} characters)` : text;
+  return text.length > length ? `${takeStart(text, length)}… (${text.length} characters)` : text;
 }

@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import ndjson from 'ndjson';
 import { markNumbers, reviveExactNumbers } from '../wire/exact-json.ts';
 import { LineFramer, MAX_LINE_BYTES } from './line-framer.ts';
+import { takeStart } from '../wire/quote.ts';
 
 /**
  * Matches lines that contain only `null`, which the parser's object stream would treat as end of
@@ -122,7 +123,7 @@ export class NdjsonReader {
       this.#report(
         line.includes('\0')
           ? INVALID_UTF8_MESSAGE
-          : `Ignoring a line on stdin that is not valid JSON. The line starts with: ${line.slice(0, MAX_QUOTED_CHARACTERS).trimEnd()}`,
+          : `Ignoring a line on stdin that is not valid JSON. The line starts with: ${takeStart(line, MAX_QUOTED_CHARACTERS).trimEnd()}`,
       );
     }
   }

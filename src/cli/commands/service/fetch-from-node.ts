@@ -7,6 +7,7 @@ import { parseJson } from '../../../node/wire/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
 import { createUnavailableError } from './unavailable.ts';
+import { takeStart } from '../../../node/wire/quote.ts';
 
 const UNAVAILABLE = 503;
 const UNAUTHORIZED = 401;
@@ -79,7 +80,7 @@ async function fetchPage(page: keyof typeof expectedFields, { address }: Service
   if (PROXY_FAILURES.has(status))
     throw createUnavailableError(`${origin} is unavailable (HTTP ${status})`);
   throw new UsageError(
-    `Unexpected HTTP ${status} response from ${origin}${pathname}: ${escapeControlCharacters(text.slice(0, 80).trim())}\n` +
+    `Unexpected HTTP ${status} response from ${origin}${pathname}: ${escapeControlCharacters(takeStart(text, 80).trim())}\n` +
       'Check --address. For a service embedded in an application, include its path: http://localhost:3000/orders',
   );
 }

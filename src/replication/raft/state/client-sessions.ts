@@ -69,10 +69,15 @@ const MAX_REPLIES = 10_000;
 /** A rejected request doesn't grow the state, so the state limit doesn't bound its cached reply. */
 const MAX_CACHED_ERROR_LENGTH = 1000;
 
+/** The first half of a character that a cut has split. */
+const SPLIT_CHARACTER = /[\uD800-\uDBFF]$/;
+
 /** Copies the text, because a slice would keep the whole string in memory. */
 const clipErrorText = (text: string): string =>
   text.length > MAX_CACHED_ERROR_LENGTH
-    ? JSON.parse(JSON.stringify(`${text.slice(0, MAX_CACHED_ERROR_LENGTH)}…`))
+    ? JSON.parse(
+        JSON.stringify(`${text.slice(0, MAX_CACHED_ERROR_LENGTH).replace(SPLIT_CHARACTER, '')}…`),
+      )
     : text;
 
 /**

@@ -1,3 +1,5 @@
+import { clip } from '../../../node/wire/quote.ts';
+
 /** Helpers for reading and copying the properties of arbitrary JavaScript values. */
 
 export const isObject = (value: unknown): value is object =>
@@ -83,8 +85,7 @@ export class ValueError extends TypeError {
 
   /** The path, truncated for use in messages. */
   get shortPath(): string {
-    const { path } = this;
-    return path.length > MAX_PATH_LENGTH ? `${path.slice(0, MAX_PATH_LENGTH)}…` : path;
+    return clip(this.path, MAX_PATH_LENGTH);
   }
 
   /** Prepends a step to the path of a caught error. Other errors come from getters or proxies. */

@@ -9,6 +9,7 @@ import {
   BOX_LINE_HEIGHT,
 } from './cycle-layout.ts';
 import { HorizontalScroller } from './horizontal-scroller.tsx';
+import { takeEnd, takeStart } from '../../../node/wire/quote.ts';
 
 /** Maximum number of characters on one line of a transaction box. */
 const MAX_CHARACTERS = 31;
@@ -88,7 +89,7 @@ export function CycleGraph({ picture }: { picture: CycleDiagramData }) {
  */
 function truncateMiddle(text: string): string {
   if (text.length <= MAX_CHARACTERS) return text;
-  return `${text.slice(0, 11)}…${text.slice(text.length - MAX_CHARACTERS + 12)}`;
+  return `${takeStart(text, 11)}…${takeEnd(text, MAX_CHARACTERS - 12)}`;
 }
 
 function DependencyEdge({

@@ -2,6 +2,7 @@ import { SpaceAllocator } from '../ring/space-allocator.ts';
 import type { Theme } from '../theme.ts';
 import type { Size } from '../use-size.ts';
 import type { SpaceTimeScene } from './scene.ts';
+import { takeStart } from '../../../node/wire/quote.ts';
 
 /**
  * A label in a space-time diagram. `x` is its left edge and `y` is its vertical center, in
@@ -68,7 +69,7 @@ export function paintLabels(
 function truncateToWidth(context: CanvasRenderingContext2D, text: string, width: number): string {
   const textWidth = context.measureText(text).width;
   if (textWidth <= width) return text;
-  return `${text.slice(0, Math.floor((text.length * width) / textWidth) - 2)}…`;
+  return `${takeStart(text, Math.floor((text.length * width) / textWidth) - 2)}…`;
 }
 
 /**
