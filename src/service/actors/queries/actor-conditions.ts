@@ -35,11 +35,15 @@ export function toActorConditions(machine: AnyStateMachine, filter: ActorFilter)
     tagged: tag === undefined ? undefined : [...findTagged(machine.root, tag, [])],
     context: Object.entries(context).map(([contextPath, text]) => ({
       names: contextPath.split('.').filter((name) => name !== '*'),
-      values: [text, true, false, null, ...[Number(text)].filter(Number.isFinite)].filter(
-        (value) => String(value) === text,
-      ),
+      values: listValuesWithText(text),
     })),
   };
+}
+
+/** Returns the JSON values that a filter's text can stand for, such as `'7'` and `7`. */
+function listValuesWithText(text: string): unknown[] {
+  const numbers = Number.isFinite(Number(text)) ? [Number(text)] : [];
+  return [text, true, false, null, ...numbers].filter((value) => String(value) === text);
 }
 
 function* findTagged(
