@@ -17,6 +17,12 @@ export interface Versions {
 
 const ENGINE_VERSION = 3;
 
+/**
+ * The engine version that introduced each effect of applying an entry. All nodes must reach the same
+ * state, so a node omits an effect until the cluster has reached that version.
+ */
+export const SINCE_ENGINE = { clusterTime: 2, cachedReplies: 2, evictionTimes: 3 };
+
 /** The versions of a new cluster, and of any node that doesn't report its versions. */
 export const firstVersions: Versions = { engine: 1, service: 1 };
 

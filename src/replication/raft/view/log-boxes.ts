@@ -1,5 +1,5 @@
 import type { LogBox, NodeView } from 'maelstate';
-import { rejectedEntries } from '../state/applied.ts';
+import { rejectedEntries } from './rejected-entries.ts';
 import type { CommandEntry, Entry, RaftLog } from '../state/log.ts';
 
 /*
