@@ -7,7 +7,7 @@ import {
   type SystemInput,
   type PersistedActor,
 } from '../system/persisted-actor.ts';
-import { createInertHost } from '../system/side-effects.ts';
+import { createInertHost } from '../system/effects/side-effects.ts';
 import { listStatePaths } from '../../../node/statechart/state-value.ts';
 import { getStateNodesById } from '../../../node/xstate/internals.ts';
 import { toDisplayJson, toActorView } from './actor-view.ts';

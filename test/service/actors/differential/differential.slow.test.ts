@@ -3,7 +3,7 @@ import { Inbox } from '../../../../src/service/actors/host/turns/inbox.ts';
 import { ActorInterceptor } from '../../../../src/service/actors/system/actor-interceptor.ts';
 import { CommittedState } from '../../../../src/service/actors/system/effects/committed-state.ts';
 import { EffectQueue } from '../../../../src/service/actors/system/effects/effect-queue.ts';
-import { ActorTimerScheduler } from '../../../../src/service/actors/system/timer-scheduler.ts';
+import { ActorTimerScheduler } from '../../../../src/service/actors/system/effects/timer-scheduler.ts';
 import { runs } from '../../../support/runs.ts';
 import { compareSeeds, findDisagreement } from './compare.ts';
 import { memoryBackend } from './memory-backend.ts';

@@ -1,5 +1,5 @@
 import { type AsyncContext, captureContext } from '../../system/effects/async-context.ts';
-import { ACTOR_FAILURE_EVENT, type EffectEvent } from '../../system/side-effects.ts';
+import { ACTOR_FAILURE_EVENT, type EffectEvent } from '../../system/effects/side-effects.ts';
 
 /** The input of one step: an event from a side effect, the actions that have finished, or both. */
 interface InboxStep {

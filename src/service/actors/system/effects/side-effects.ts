@@ -1,18 +1,18 @@
 import type { AnyActorLogic, AnyEventObject, AnyStateMachine } from 'xstate';
-import type { Log } from '../../../node/api/log.ts';
-import { runWithErrorBoundary } from '../../../node/runtime/error-boundary.ts';
-import { getActorScope } from '../../../node/xstate/actor-internals.ts';
+import type { Log } from '../../../../node/api/log.ts';
+import { runWithErrorBoundary } from '../../../../node/runtime/error-boundary.ts';
+import { getActorScope } from '../../../../node/xstate/actor-internals.ts';
 import {
   getErrorMessage,
   getMessageAndStack,
   getStackFrames,
-} from '../history/masking/describe-error.ts';
-import type { ContextRunner } from './effects/async-context.ts';
-import { CommittedStateRegistry } from './effects/committed-state.ts';
-import type { EffectQueue } from './effects/effect-queue.ts';
-import type { MutationDetector } from './effects/mutation-detector.ts';
-import type { ActionTask } from './persisted-actor.ts';
-import { isQueued, isSuspended, type SystemActor } from './system-actor.ts';
+} from '../../history/masking/describe-error.ts';
+import type { ContextRunner } from './async-context.ts';
+import { CommittedStateRegistry } from './committed-state.ts';
+import type { EffectQueue } from './effect-queue.ts';
+import type { MutationDetector } from './mutation-detector.ts';
+import type { ActionTask } from '../persisted-actor.ts';
+import { isQueued, isSuspended, type SystemActor } from '../system-actor.ts';
 
 /** A promise, callback, observable or action to run. */
 export interface SideEffect {

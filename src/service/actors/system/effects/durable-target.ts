@@ -1,14 +1,14 @@
 import { inspect } from 'node:util';
 import type { AnyEventObject } from 'xstate';
-import { isXStateEvent, machineDefinesEvent } from '../../../node/statechart/events.ts';
-import { quote } from '../../../node/wire/quote.ts';
-import { getCurrentSnapshot } from '../../../node/xstate/actor-internals.ts';
-import { isStateMachine } from '../../../node/xstate/internals.ts';
-import { parseActorReference, type Reference } from '../messaging/reference.ts';
-import type { SentEvent } from '../store/deliveries.ts';
-import { isActor } from './persisted-actor.ts';
-import { stringifyStateValue } from './states.ts';
-import type { SystemActor } from './system-actor.ts';
+import { isXStateEvent, machineDefinesEvent } from '../../../../node/statechart/events.ts';
+import { quote } from '../../../../node/wire/quote.ts';
+import { getCurrentSnapshot } from '../../../../node/xstate/actor-internals.ts';
+import { isStateMachine } from '../../../../node/xstate/internals.ts';
+import { parseActorReference, type Reference } from '../../messaging/reference.ts';
+import type { SentEvent } from '../../store/deliveries.ts';
+import { isActor } from '../persisted-actor.ts';
+import { stringifyStateValue } from '../states.ts';
+import type { SystemActor } from '../system-actor.ts';
 
 /** Traffic counters keep machine names and event types forever, and a user can supply both. */
 const MAX_COUNTED_NAME_LENGTH = 1000;
