@@ -74,6 +74,7 @@ export class Session {
     return command
       .replace(/(?= -- | > |$)/, () => ` ${flags.join(' ')}`)
       .replace('npx maelstate', this.#executable)
+      .replace('kill -9 PID', `kill -9 ${this.#service?.process.pid}`)
       .replace('0.0.0.0', '127.0.0.1')
       .replace('curl -N', 'curl -N --max-time 1')
       .replace(/--inspect\b(?!=)/, `--inspect=ws://${address}`)
