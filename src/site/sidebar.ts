@@ -16,7 +16,7 @@ const SUBPAGE_LINKS: Record<string, RegExp> = {
 };
 
 /**
- * Builds the sidebar from the documentation index, with one group for each of its sections. Groups
+ * Builds the sidebar from the documentation index, with one group for each subsection. Groups
  * are not collapsible, because VitePress renders that as nested buttons, which fail accessibility
  * checks.
  */
@@ -35,7 +35,7 @@ export function createSidebar(repository: Repository): SidebarItem[] {
     });
   }
 
-  const [, ...sections] = repository.read(INDEX).split(/^## /m);
+  const [, ...sections] = repository.read(INDEX).split(/^### /m);
   return sections.map((section) => ({
     text: section.slice(0, section.indexOf('\n')),
     items: createItems(INDEX, section, /^- \[(.*?)\]\((.*?)\)/gm),
