@@ -44,7 +44,7 @@ export interface ServiceBackend
   stop(): Promise<void>;
   /** @throws RpcError if the node has not started */
   deliver(message: Message, onReply: (reply: Body) => void): void;
-  getStatus(): Partial<Pick<NodeReport, 'lostMessages' | 'service'>>;
+  getStatus(): Partial<Pick<NodeReport, 'lostMessages' | 'service' | 'gossip'>>;
   getMetrics(): Promise<readonly Metric[]>;
 }
 

@@ -7,6 +7,7 @@ import type { GossipContext } from './context.ts';
 import { createGossipMachine } from './gossip.ts';
 import { gossipMessages } from './messages.ts';
 import type { ReplicatedValue } from './replicated-values.ts';
+import { countEntries, getGossipStatus } from './status.ts';
 
 /** The `--staleness` option of every gossip node. All protocol timeouts are derived from it. */
 const staleness = Type.Number({
@@ -36,7 +37,7 @@ export interface AvailableService<R extends Requests, V, C> {
   name?: string;
   /** A one-sentence description for `--help`. */
   description?: string;
-  /** If `true`, the service rejects mistakes that would lose data with a warning. */
+  /** If `true`, the service rejects mistakes that would otherwise only log a warning and lose data. */
   strictData?: boolean;
   /** The request and reply schemas, by request type. */
   requests: R;
@@ -95,8 +96,12 @@ export function defineReplicated<const R extends Requests, V, C>(
     stores: true,
     migrations: createGossipMigrations(value.nothing),
     remembered: ({ ahead }: GossipContext) => ahead.since({}) as unknown as Json,
-    countKnown: ({ log }: GossipContext) =>
-      Object.values(log.version()).reduce((sum, count) => sum + count, 0),
+    countKnown: countEntries,
   });
-  return Object.assign(node, { requests, isRead, strictData: service.strictData === true });
+  return Object.assign(node, {
+    requests,
+    isRead,
+    gossipStatus: getGossipStatus,
+    strictData: service.strictData === true,
+  });
 }

@@ -3,6 +3,7 @@ import type { NatsTransport } from '../../transport/nats/nats-transport.ts';
 import type { Log } from '../../node/api/log.ts';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
 import { isServing } from '../http/health-endpoints.ts';
+import { createGossipLogger } from './gossip-problems.ts';
 import { listReports, type NodeReport } from './node-report.ts';
 
 /**
@@ -32,11 +33,13 @@ export async function logClusterEvents(
   let lastProblem: string | undefined;
   let since = performance.now();
   let previous: ServiceStatus | undefined;
+  const logGossipProblems = wire && createGossipLogger(wire, log);
   for (let ownReport = report(); ownReport; ownReport = report()) {
     if (isMemberServing(ownReport)) {
       if (pendingMessage) log(pendingMessage(ownReport));
       if (!wire) return;
       previous = logChanges(previous, ownReport.service, log);
+      await logGossipProblems?.(ownReport);
       pendingMessage = undefined;
       lastProblem = undefined;
       since = performance.now();

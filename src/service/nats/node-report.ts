@@ -1,6 +1,6 @@
 import { RequestError } from '@nats-io/nats-core';
 import { RpcError } from '../../node/api/rpc-error.ts';
-import type { ServiceStatus } from '../../node/api/service-status.ts';
+import type { GossipStatus, ServiceStatus } from '../../node/api/service-status.ts';
 import type { EndpointId } from '../../node/wire/message.ts';
 import type { NatsTransport } from '../../transport/nats/nats-transport.ts';
 
@@ -15,8 +15,10 @@ export interface NodeReport {
   state: string;
   /** Number of messages that the node could not publish to NATS. */
   lostMessages: number;
-  /** Replication status. Present only for a replicated service that has loaded its data. */
+  /** Replication status. Present only for a Raft or PostgreSQL service that has loaded its data. */
   service?: ServiceStatus;
+  /** Present only for a gossip service that has loaded its data. Older nodes omit it. */
+  gossip?: GossipStatus;
   /** The machine's name, if the node hosts actors. */
   actors?: string;
   /** Whether the node accepts a batch of messages as one JSON array. Older nodes omit it. */

@@ -3,6 +3,7 @@ import type { GossipBody } from '../../../src/replication/gossip/messages.ts';
 import {
   composeGossip,
   createLinkState,
+  isStreamProbeDue,
   type LinkInput,
   type LinkState,
   receiveGossip,
@@ -86,3 +87,14 @@ it.each([
     expect(state.hasMore).toBe(false);
   },
 );
+
+it.each([
+  ['the primary hub of a test', {}, [false, false]],
+  ['the primary hub of a service', { isMonitored: true }, [false, true]],
+  ['a secondary hub', { follows: true }, [true, true]],
+])('%s probes a silent follower after 6 s and 21 s of a stream: %j, %j', (_, input, expected) => {
+  const state = createLinkState({ ...linkInput, ...input, now: () => 0 });
+  expect([6000, 21_000].map((ms) => isStreamProbeDue({ ...state, now: () => ms }))).toEqual(
+    expected,
+  );
+});

@@ -91,4 +91,12 @@ function getFiringAlerts({ count, series }: Recording, idleMinutes: number): str
     };
     expect(getFiringAlerts({ count: 4, series }, 0)).toEqual(alerts);
   });
+
+  test.each([
+    ['0x2 1x2 0x4', []],
+    ['0x2 1x7', ['PeerUnreached']],
+  ])('a gossip peer that is unreached in the samples %s fires %j', (samples, alerts) => {
+    const series = { 'maelstate_peer_unreached{job="maelstate",instance="n0",node="n2"}': samples };
+    expect(getFiringAlerts({ count: 11, series }, 0)).toEqual(alerts);
+  });
 });

@@ -72,7 +72,11 @@ async function fetchPage(page: keyof typeof expectedFields, { address }: Service
   }
   if (expectedFields[page] in reply) return { reply, pages };
   response.destroy();
-  if (status === UNAVAILABLE && 'problem' in reply) return undefined;
+  if (status === UNAVAILABLE && 'problem' in reply) {
+    // A Raft follower also sends `leader`, and the caller explains that case.
+    if ('leader' in reply) return undefined;
+    throw createUnavailableError(escapeControlCharacters(String(reply.problem)));
+  }
   if (status === UNAVAILABLE && 'text' in reply)
     throw createUnavailableError(
       escapeControlCharacters(`${origin} is unavailable. ${reply.text}`),

@@ -8,6 +8,7 @@ import {
   formatRejectedDeliveries,
   formatTextTable,
 } from './actor-status.ts';
+import { formatGossipStatus } from './gossip-status.ts';
 import { withServiceClient } from './request.ts';
 import { fetchClusterReports, withNatsWire } from './cluster-reports.ts';
 import { fetchFromNode, type ServiceLocation } from './fetch-from-node.ts';
@@ -60,6 +61,7 @@ export async function runStatusCommand(location: ServiceLocation, actor?: string
  * @param unreachableLabel the role to show for members that sent no report
  */
 function formatNodeTable(reports: readonly NodeReport[], unreachableLabel: string): string {
+  if (reports.some(({ gossip }) => gossip)) return formatGossipStatus(reports, unreachableLabel);
   const byId = new Map(reports.map((report) => [report.node, report]));
   const reference = reports.find(isReady) ?? reports[0];
   const { members = [], wanted = [] } = reference?.service ?? {};

@@ -1,0 +1,11 @@
+import type { GossipStatus } from 'maelstate';
+import type { GossipContext } from './context.ts';
+
+/** Returns the number of entries that the node's log reflects, including superseded entries. */
+export const countEntries = ({ log }: GossipContext): number =>
+  Object.values(log.version()).reduce((sum, count) => sum + count, 0);
+
+export function getGossipStatus({ context }: { context: GossipContext }): GossipStatus {
+  const { nodeIds: members, hub = null, unreached } = context;
+  return { members, hub, unreached, entries: countEntries(context) };
+}

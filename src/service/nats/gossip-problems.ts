@@ -1,0 +1,41 @@
+import type { NatsTransport } from '../../transport/nats/nats-transport.ts';
+import type { Log } from '../../node/api/log.ts';
+import { listReports, type NodeReport } from './node-report.ts';
+
+const REPORT_TIMEOUT_MS = 1000;
+
+/** Explains how to back up a gossip service, which has no leader to take a backup from. */
+export const GOSSIP_BACKUP_ADVICE =
+  'A gossip service has no backup files. Stop one node and copy its data directory instead. See the guide "Operate a gossip service".';
+
+/** Explains which nodes refuse a gossip node's messages, or returns `undefined` if none does. */
+export function describeRefusal(node: string, reports: readonly NodeReport[]): string | undefined {
+  const refusing = reports.filter(({ gossip }) => gossip && !gossip.members.includes(node));
+  if (refusing.length === 0) return undefined;
+  const names = refusing.map((report) => report.node).toSorted();
+  return (
+    `Messages from ${node} are refused by ${names.join(', ')}, whose --nodes list doesn't include it. ` +
+    `Writes that ${node} acknowledges may not replicate, and its reads may be incomplete. ` +
+    `Start it with the ID of the node that it replaces, or restart every node with the same --nodes.`
+  );
+}
+
+/**
+ * Returns a function that logs each change of the nodes that a gossip node doesn't reach. At startup
+ * and after each change, it also asks the other nodes whether they refuse this one.
+ */
+export function createGossipLogger(wire: NatsTransport, log: Log) {
+  let loggedUnreached: string | undefined;
+  let loggedRefusal: string | undefined;
+  return async ({ node, gossip }: NodeReport): Promise<void> => {
+    const unreached = gossip?.unreached.join(', ');
+    if (unreached === loggedUnreached) return;
+    if (unreached) log(`${node} cannot reach ${unreached}`, 'warning');
+    else if (loggedUnreached) log(`${node} reaches all nodes again`);
+    loggedUnreached = unreached;
+
+    const refusal = describeRefusal(node, await listReports(wire, REPORT_TIMEOUT_MS));
+    if (refusal !== undefined && refusal !== loggedRefusal) log(refusal, 'error');
+    loggedRefusal = refusal;
+  };
+}
