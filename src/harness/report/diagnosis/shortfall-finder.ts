@@ -30,21 +30,18 @@ interface Shortfall {
  * partition separated the reading node from the nodes that accepted the adds.
  */
 export function createShortfallFinder(
-  { additions, messages, operations }: Pick<RecordedRun, 'additions' | 'messages' | 'operations'>,
+  recording: Pick<RecordedRun, 'additions' | 'messages' | 'operations' | 'kills'>,
   { options, schedule }: Pick<SavedRunRecord, 'options' | 'schedule'>,
 ): (evidence: Evidence) => Shortfall | undefined {
+  const { additions, messages, operations } = recording;
   const adds = additions.map((add) => ({ ...add, node: getNodeForProcess(add.process, options) }));
   const total = sumDeltas(adds);
   // A sampled or truncated recording cannot prove that a message was never sent.
   const isRecordingComplete =
     messages.sampleInterval === 1 && messages.before === 0 && operations.sampleInterval === 1;
   const findAddsLostInKills = (missingAmount: number): Shortfall[] => {
-    const kills = schedule.flatMap((fault) =>
-      fault.kind === 'kill' && options.disk === undefined
-        ? fault.nodes.map((node) => ({ node, at: fromSeconds(fault.from) }))
-        : [],
-    );
-    const losses = kills.flatMap(({ node, at }) => {
+    const kills = options.disk === undefined ? recording.kills : [];
+    const losses = kills.flatMap(({ node, earliest: at }) => {
       const lastSent = messages.list.findLast(
         ({ src, dest, type, sentAt }) =>
           src === node && !isClient(dest) && sentAt <= at && !(isService(dest) && type === 'read'),

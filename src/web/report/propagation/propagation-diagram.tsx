@@ -43,8 +43,10 @@ export function PropagationDiagram({ value }: { value: number }) {
         marks={marks}
       />
       <p class="hint">
-        A bold line means that the node has the value. Drag to pan. Ctrl+scroll or double-click to
-        zoom.
+        {data.values?.list[value]?.isBound
+          ? 'A node had the value by the start of its bold line. An arrow is a message that listed the value.'
+          : 'A bold line means that the node has the value.'}{' '}
+        Drag to pan. Ctrl+scroll or double-click to zoom.
       </p>
     </>
   );

@@ -5,6 +5,7 @@ import {
   addCausesToResults,
   createCauseFinder,
 } from '../../../../src/harness/report/diagnosis/cause-finder.ts';
+import { listKills } from '../../../../src/harness/report/diagnosis/fault-queries.ts';
 import { TrafficSummary } from '../../../../src/harness/report/recording/traffic-summary.ts';
 import { CallRecorder } from '../../../../src/harness/report/recording/call-recorder.ts';
 import type { RecordedMessage } from '../../../../src/harness/report/report-data.ts';
@@ -35,6 +36,8 @@ function explain(offsets: number[], schedule: Fault[], list: RecordedMessage[] =
     calls: new CallRecorder(),
     traffic: new TrafficSummary(),
     inEvidence,
+    paths: new Map(),
+    kills: listKills({ options, schedule }, [], Infinity),
   };
   const findCause = createCauseFinder(recording, { options, schedule }, []);
   return findCause({ picture: { kind: 'log', rows, polls: [{ process: 1, event: 2 }] } });

@@ -1,5 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
+import { listKills } from '../../../../src/harness/report/diagnosis/fault-queries.ts';
 import { createShortfallFinder } from '../../../../src/harness/report/diagnosis/shortfall-finder.ts';
 import type { RecordedMessage } from '../../../../src/harness/report/report-data.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
@@ -35,6 +36,7 @@ function explain(
   }));
   const recording = {
     additions,
+    kills: listKills({ options, schedule }, [], Infinity),
     operations: { list: [], total: 0, sampleInterval: 1 },
     messages: { list, before: 0, total: list.length, sampleInterval: 1 },
   };

@@ -52,7 +52,7 @@ type Case = [flaws: Flaws, faults?: Fault[]];
  */
 const replicationCases: [says: string, wrong: Case, right: Case][] = [
   [
-    'n1 received value 0 from n0 in a "gossip" message at 0.10 s, but its last read did not include the value',
+    'No read from n1 included value 0. The "gossip" message that arrived at n1 from n0 at 0.10 s listed 0.',
     [{ ignoresOthers: true }],
     [{}],
   ],

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { ReportData } from '../../../../src/harness/report/report-data.ts';
 import {
+  describeBounds,
   explainPropagationDelay,
   findSlowestValue,
   summarizeRun,
@@ -35,6 +36,32 @@ describe('run summary', () => {
       '3 of 4 values reached all nodes. The median time to reach all nodes was 3 ms, and the maximum was 5 ms.',
     ]);
     expect(findSlowestValue(run)).toBe(1);
+  });
+
+  it('labels only the figures that depend on a bound', () => {
+    const exact = [2000, 3000, 3000, 3000].map((delay) => value(0, 0, delay));
+    const summarize = (...bounds: (number | null)[]) => {
+      const list = [...exact, ...bounds.map((delay) => ({ ...value(0, 0, delay), isBound: true }))];
+      const run = { ...uneventfulRun, values: { list, total: list.length } };
+      return [...summarizeRun(run), describeBounds(run), findSlowestValue(run)];
+    };
+    expect(summarize(9000)).toEqual([
+      'The median time to reach all nodes was 3 ms, and the maximum was at most 9 ms.',
+      "The messages don't show exactly when 1 of 5 values reached each node, so its times are upper bounds.",
+      1,
+    ]);
+    expect(summarize(1000)[0]).toMatch(/the maximum was 3 ms/);
+    expect(summarize(9000, 9000, 9000, 9000, null)[0]).toBe(
+      'At least 8 of 9 values reached all nodes. The median time to reach all nodes was at most 9 ms, and the maximum was at most 9 ms.',
+    );
+  });
+
+  it('does not count unacknowledged or untraced values as missing from a node', () => {
+    const list = [value(0, 0, 2000), { ...value(0, 0, 2000), outcome: 'info' as const }];
+    expect(summarizeRun({ ...uneventfulRun, values: { list, total: 9 } })).toEqual([
+      'The report traces the first 2 of 9 values.',
+      'The median time to reach all nodes was 2 ms, and the maximum was 2 ms.',
+    ]);
   });
 
   it('reports fault effects and the operations that failed during faults', () => {
@@ -101,6 +128,8 @@ describe('run summary', () => {
     expect(explainPropagationDelay(0, run)).toEqual([
       'n1 held the value for 280 ms before sending it to n2.',
     ]);
+    list.splice(1, 0, message('n1', 'n2', 2e4));
+    expect(explainPropagationDelay(0, run)).toEqual([]); // The late message was a retry.
   });
 
   it('is empty for a run without faults or values', () => {

@@ -1,0 +1,67 @@
+import type { Nanoseconds } from '../time/clock.ts';
+import type { Field } from './message-fields.ts';
+
+/** The period from one start of a node until it is killed. */
+export interface Life {
+  isInitialized: boolean;
+  /** The node has answered a read that should include every value that it had before this time. */
+  readUntil: Nanoseconds;
+}
+
+/** The messages that brought one value to a node in one field, during one life. */
+export interface Arrival {
+  field: Field;
+  life: Life;
+  /** The ID of the first message. */
+  messageId: number;
+  firstAt: Nanoseconds;
+  lastAt: Nanoseconds;
+  /** Whether a message arrived after `init`. A node can discard earlier messages. */
+  isAfterInit: boolean;
+}
+
+/** Returns whether a field has delivered values or may yet turn out to do so. */
+export function mayDeliver({ status }: Field): boolean {
+  return status !== 'rejected' && status !== 'announces';
+}
+
+/** What is known about one value at one node. */
+export class Holding {
+  readonly arrivals: Arrival[] = [];
+  /** When a client first and last added the value to the node or read it there. */
+  firstSeenAt: Nanoseconds = Infinity;
+  lastSeenAt: Nanoseconds = -Infinity;
+  /** The life in which a client last did so. */
+  seenIn: Life | undefined = undefined;
+  /** Whether the node has sent the value in a proven field. */
+  wasForwarded = false;
+
+  markSeen(life: Life, time: Nanoseconds): void {
+    if (!this.seenIn) this.firstSeenAt = time;
+    this.lastSeenAt = time;
+    this.seenIn = life;
+  }
+
+  addArrival(field: Field, life: Life, messageId: number, time: Nanoseconds): void {
+    const latest = { lastAt: time, isAfterInit: life.isInitialized };
+    const earlier = this.arrivals.find((other) => other.field === field && other.life === life);
+    if (earlier) Object.assign(earlier, latest);
+    else this.arrivals.push({ field, life, messageId, firstAt: time, ...latest });
+  }
+
+  /** Returns whether the value has arrived during this life in the same field or in a proven one. */
+  hasArrived(life: Life, field: Field): boolean {
+    return this.arrivals.some(
+      (arrival) =>
+        arrival.life === life && (arrival.field === field || arrival.field.status === 'proven'),
+    );
+  }
+
+  /** Returns the fields that can have delivered a value that no client has seen at the node yet. */
+  findSources(): Field[] {
+    const sources = this.arrivals.filter(
+      ({ field, life, lastAt }) => mayDeliver(field) && lastAt >= life.readUntil,
+    );
+    return [...new Set(sources.map(({ field }) => field))];
+  }
+}

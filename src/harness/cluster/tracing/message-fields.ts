@@ -1,0 +1,84 @@
+import type { Body } from '../../../node/wire/message.ts';
+import { getOrAdd } from '../../utils/get-or-add.ts';
+
+/** A JSON path in the messages of one type, and what the run has shown about its contents. */
+export interface Field {
+  /**
+   * - `possible`: It has held only added values, but so can a counter or an announcement.
+   * - `proven`: It has delivered a value to a node.
+   * - `announces`: Its receivers get the values later, in another way.
+   * - `request`: Clients add values in it.
+   * - `rejected`: It has held something else.
+   */
+  status: 'possible' | 'proven' | 'announces' | 'request' | 'rejected';
+  children: Map<unknown, Field>;
+  /** For the values of a map, the value under each key. It is needed only while they are `possible`. */
+  entries?: Map<string, unknown>;
+}
+
+/** Message fields that belong to the Maelstrom protocol and never hold client values. */
+const PROTOCOL_FIELDS = new Set(['type', 'msg_id', 'in_reply_to']);
+
+/** Maximum number of children of a field. Further children share one field. */
+const MAX_CHILDREN = 1000;
+
+const [ELEMENTS, MAP_KEYS, MAP_VALUES, OVERFLOW] = [Symbol(), Symbol(), Symbol(), Symbol()];
+
+export function createField(): Field {
+  return { status: 'possible', children: new Map() };
+}
+
+export function getChildField({ children }: Field, name: unknown): Field {
+  return (
+    children.get(name) ??
+    getOrAdd(children, children.size < MAX_CHILDREN ? name : OVERFLOW, createField)
+  );
+}
+
+/**
+ * Visits each part of a body, at any depth, whose field is not rejected.
+ *
+ * The elements of a list share a field, but each position of a tuple has its own. A tuple is a list
+ * inside a list, or one whose ends have different types, such as `["n1", 7]`. Names with a digit,
+ * such as `7` or `n1`, are the keys of a map: they share one field, and their values share another.
+ */
+export function forEachPart(
+  body: Body,
+  root: Field,
+  visit: (field: Field, part: unknown) => void,
+): void {
+  const walk = (field: Field, part: unknown, isInList = false): void => {
+    if (field.status !== 'rejected' && part !== undefined) visit(field, part);
+    if (typeof part !== 'object' || part === null) return;
+    if (!Array.isArray(part)) {
+      for (const [name, child] of Object.entries(part)) {
+        if (/\d/.test(name)) walkMapEntry(field, name, child);
+        else walk(getChildField(field, name), child);
+      }
+    } else if (isInList || typeof part[0] !== typeof part.at(-1)) {
+      for (const [position, child] of part.entries()) walk(getChildField(field, position), child);
+    } else {
+      const elements = getChildField(field, ELEMENTS);
+      for (const child of part) walk(elements, child, true);
+    }
+  };
+  const walkMapEntry = (map: Field, name: string, value: unknown): void => {
+    walk(getChildField(map, MAP_KEYS), /^-?\d+$/.test(name) ? Number(name) : name);
+    const values = getChildField(map, MAP_VALUES);
+    if (values.status === 'possible' && typeof value === 'number')
+      rejectCounter(values, name, value);
+    walk(values, value);
+  };
+  const typeField = getChildField(root, body.type);
+  for (const name in body)
+    if (!PROTOCOL_FIELDS.has(name)) walk(getChildField(typeField, name), body[name]);
+}
+
+/**
+ * Rejects the values of a map if the number under one key changes. The counts in a version vector
+ * are small enough to equal added values for a whole run, but an added value never changes.
+ */
+function rejectCounter(values: Field, key: string, count: number): void {
+  values.entries ??= new Map();
+  if (getOrAdd(values.entries, key, () => count) !== count) values.status = 'rejected';
+}

@@ -1,0 +1,316 @@
+import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import type { Body, EndpointId } from '../../../node/wire/message.ts';
+import { getOrAdd } from '../../utils/get-or-add.ts';
+import { isClient, type NetworkMessage } from '../network/network.ts';
+import { isService } from '../services/services.ts';
+import type { Nanoseconds } from '../time/clock.ts';
+import { type Arrival, Holding, type Life, mayDeliver } from './holding.ts';
+import { createField, type Field, forEachPart, getChildField } from './message-fields.ts';
+
+/** Maximum number of undelivered messages to remember, because lost messages never arrive. */
+const MAX_IN_FLIGHT = 100_000;
+
+/**
+ * A read can lack a value that arrived this much earlier, because handlers can run concurrently,
+ * and because a node with a disk can wait for a sync.
+ */
+const HANDLING_TIME: Nanoseconds = 5e6;
+const HANDLING_TIME_WITH_DISK: Nanoseconds = 50e6;
+
+interface TracerOptions {
+  /** Returns whether a client has added the value with this `jsonKey`. */
+  isAdded: (key: unknown) => boolean;
+  /** Further added values, which are not followed. */
+  ignoredKeys?: ReadonlySet<unknown>;
+  hasDisks: boolean;
+  /** Returns when a paused node gets to a message that arrives at `time`, or `Infinity` for never. */
+  skipPauses?: (node: EndpointId, time: Nanoseconds) => Nanoseconds;
+}
+
+/** A value's `jsonKey`, and the field of a message that lists it. */
+export interface Mention {
+  key: unknown;
+  field: Field;
+}
+
+/** What a run shows about one value at one node. */
+export interface Presence {
+  /** When the node first had the value, or `Infinity` if nothing shows that it ever did. */
+  firstAt: Nanoseconds;
+  /** Unless this is set, the node may have had the value before `firstAt`. */
+  isExact: boolean;
+  /** The message that delivered the value at `firstAt`, if one did. */
+  messageId: number | undefined;
+  /** The last time at which the node is known to have had the value, or `-Infinity`. */
+  lastAt: Nanoseconds;
+  /** Whether a read lacked the value after `lastAt`, without a restart in between. */
+  wasForgotten: boolean;
+}
+
+interface TracedNode {
+  /** The node's position in each value's list of holdings. */
+  index: number;
+  life: Life;
+}
+
+/**
+ * Follows the values that clients add through messages whose protocol is unknown. It decides which
+ * fields deliver values from what the nodes return in reads:
+ *
+ * 1. A field is rejected once it holds anything but an added value that its sender could have had.
+ * 2. It is proven once it is the only possible source of a value that a node returns in a read, or
+ *    forwards in the same field.
+ * 3. If a read lacks a value that had arrived and that a later read returns, the field only
+ *    announces values.
+ * 4. If a read returns a value that no field delivered, or a proven field turns out to be wrong,
+ *    the nodes have a channel that is hidden from the tracer. From then on, only reads count.
+ *
+ * A value that a node never returns says nothing about a field. That loss is the bug to explain.
+ */
+export class ValueTracer {
+  readonly #options: TracerOptions;
+  readonly #nodes = new Map<EndpointId, TracedNode>();
+  readonly #holdings = new Map<unknown, (Holding | undefined)[]>();
+  /** The fields in which each value was written to a service. */
+  readonly #stored = new Map<unknown, Set<Field>>();
+  /** Clients and services have their own fields, because nodes can reuse their message types. */
+  readonly #roots = { clients: createField(), nodes: createField(), services: createField() };
+  readonly #inFlight = new Map<number, { message: NetworkMessage; mentions: Mention[] }>();
+  /** The contents of each `cas` that a service has received but not answered. */
+  readonly #pendingCas = new Map<string, Mention[]>();
+  /** The last request from each client that reached a node. */
+  readonly #requests = new Map<EndpointId, { id: unknown; time: Nanoseconds }>();
+  #hasProvenField = false;
+  #hasHiddenChannel = false;
+  /** Whether a read has returned a value that came from another node. */
+  #hasCrossed = false;
+
+  constructor(options: TracerOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Records a sent message. Returns the values that it lists and that haven't arrived at its
+   * receiver yet. Their fields can be proven or rejected later.
+   */
+  sent(message: NetworkMessage, time: Nanoseconds): Mention[] {
+    const { id, src, dest, body } = message;
+    if (isClient(dest)) {
+      this.#recordClientReply(message, time);
+      return [];
+    }
+    if (isClient(src) && body.type === 'init') this.killed(dest);
+    if (isService(src)) this.#recordServiceReply(message);
+    const receiver = this.#nodes.get(dest);
+    const mentions = this.#findMentions(message, receiver);
+    if (mentions.length > 0 || isClient(src)) this.#inFlight.set(id, { message, mentions });
+    if (this.#inFlight.size > MAX_IN_FLIGHT) this.#forgetOldestMessages();
+    if (!receiver) return [];
+    return mentions.filter(
+      ({ key, field }) => !this.#getHolding(receiver, key)?.hasArrived(receiver.life, field),
+    );
+  }
+
+  received(messageId: number, arrivedAt: Nanoseconds): void {
+    const entry = this.#inFlight.get(messageId);
+    if (!entry) return;
+    this.#inFlight.delete(messageId);
+    const { message, mentions } = entry;
+    const { src, dest, body } = message;
+    if (isService(dest)) return this.#recordServiceRequest(message, mentions);
+    const node = this.#nodes.get(dest);
+    const time = this.#options.skipPauses?.(dest, arrivedAt) ?? arrivedAt;
+    if (!node || time === Infinity) return;
+    const { life } = node;
+    if (isClient(src)) this.#requests.set(src, { id: body.msg_id, time });
+    // This also holds for a paused node, because it will process `init` before any later message.
+    if (isClient(src) && body.type === 'init') life.isInitialized = true;
+    for (const { key, field } of mentions) {
+      const holding = this.#getOrAddHolding(node, key);
+      if (holding.seenIn === life) continue;
+      holding.addArrival(field, life, messageId, time);
+      if (isClient(src) && life.isInitialized) holding.markSeen(life, time);
+    }
+  }
+
+  /** Records that a node has lost its memory. Sending `init` to a node implies this. */
+  killed(id: EndpointId): void {
+    const index = this.#nodes.get(id)?.index ?? this.#nodes.size;
+    this.#nodes.set(id, { index, life: { isInitialized: false, readUntil: -Infinity } });
+  }
+
+  /** Returns whether the evidence so far shows that a field delivers the values that it lists. */
+  isProven({ status }: Field): boolean {
+    return status === 'request' || (status === 'proven' && !this.#hasHiddenChannel);
+  }
+
+  /** Whether a node can be assumed to lack a value that no message to it has listed. */
+  get canProveAbsence(): boolean {
+    return this.#hasProvenField && !this.#hasHiddenChannel;
+  }
+
+  /** Returns whether every value that a node may have is known to be on another node or a service. */
+  isFullyReplicated(id: EndpointId): boolean {
+    const node = this.#nodes.get(id);
+    if (!node) return true;
+    const others = [...this.#nodes.values()].filter((other) => other !== node);
+    const holds = (holder: TracedNode, key: unknown, counts: (arrival: Arrival) => boolean) => {
+      const { life } = holder;
+      const { seenIn, arrivals = [] } = this.#getHolding(holder, key) ?? {};
+      const isCurrent = (arrival: Arrival) =>
+        arrival.life === life && arrival.lastAt >= life.readUntil;
+      return seenIn === life || arrivals.some((arrival) => isCurrent(arrival) && counts(arrival));
+    };
+    // Until a value has crossed between nodes, no read can prove a field or contradict it.
+    const isCopy = ({ field, isAfterInit }: Arrival) =>
+      isAfterInit && (this.#hasCrossed ? this.isProven(field) : mayDeliver(field));
+    for (const key of this.#holdings.keys()) {
+      if (!holds(node, key, ({ field }) => mayDeliver(field))) continue;
+      if (others.some((other) => holds(other, key, isCopy))) continue;
+      if (![...(this.#stored.get(key) ?? [])].some(mayDeliver)) return false;
+    }
+    return true;
+  }
+
+  /** Returns what the run so far shows about a value at a node. */
+  findPresence(id: EndpointId, key: unknown): Presence {
+    const node = this.#nodes.get(id);
+    const holding = (node && this.#getHolding(node, key)) ?? new Holding();
+    const { arrivals, seenIn, wasForwarded } = holding;
+    // A node that received a value, but left it out of its next read and never showed it, ignored it.
+    const deliveries = arrivals.filter(
+      ({ field, life, firstAt }) =>
+        this.isProven(field) && (seenIn !== undefined || wasForwarded || firstAt >= life.readUntil),
+    );
+    const [first] = deliveries;
+    const firstAt = Math.min(first?.firstAt ?? Infinity, holding.firstSeenAt);
+    const isDelivery = first?.firstAt === firstAt;
+    // An announcement can precede the delivery, but without a delivery it may have been the value.
+    const mayBeEarlier = ({ field, firstAt: time }: Arrival) =>
+      time < firstAt && (field.status === 'possible' || (!first && field.status === 'announces'));
+    const isKnown = firstAt < Infinity ? isDelivery : this.canProveAbsence;
+    const last = deliveries.findLast((arrival) => arrival.firstAt > holding.lastSeenAt);
+    const [lastAt, lastLife] = last ? [last.firstAt, last.life] : [holding.lastSeenAt, seenIn];
+    return {
+      firstAt,
+      isExact: isKnown && !arrivals.some(mayBeEarlier),
+      messageId: isDelivery ? first.messageId : undefined,
+      lastAt,
+      wasForgotten: lastLife !== undefined && lastAt < lastLife.readUntil,
+    };
+  }
+
+  /** Judges each field of a message, and returns the values that no client has seen at the receiver. */
+  #findMentions({ src, dest, body }: NetworkMessage, receiver: TracedNode | undefined): Mention[] {
+    const sender = this.#nodes.get(src);
+    const { isAdded, ignoredKeys } = this.#options;
+    const isRequest = isClient(src);
+    const mentions: Mention[] = [];
+    forEachPart(body, this.#getRoot(src, dest, body), (field, part) => {
+      const key = jsonKey(part);
+      const holdings = this.#holdings.get(key);
+      const source = sender && holdings?.[sender.index];
+      if (!(isRequest ? isAdded(key) : sender ? source : holdings)) {
+        if (part !== null && !ignoredKeys?.has(key)) this.#refute(field, 'rejected');
+        return;
+      }
+      if (isRequest) field.status = 'request';
+      else if (source && !source.seenIn) this.#recordForwarding(source, field);
+      if (!receiver || holdings?.[receiver.index]?.seenIn !== receiver.life)
+        mentions.push({ key, field });
+    });
+    return mentions;
+  }
+
+  /** The keys of a service can hold different kinds of data, but those that differ in digits don't. */
+  #getRoot(src: EndpointId, dest: EndpointId, { key }: Body): Field {
+    const { clients, nodes, services } = this.#roots;
+    if (isService(dest)) return getChildField(services, String(jsonKey(key)).replaceAll(/\d/g, ''));
+    return isClient(src) ? clients : nodes;
+  }
+
+  #recordForwarding(holding: Holding, field: Field): void {
+    if (field.status === 'possible') {
+      const [source, other] = holding.findSources();
+      if (source === field && !other) this.#prove(field);
+    }
+    holding.wasForwarded ||= field.status === 'proven';
+  }
+
+  #recordServiceRequest({ src, dest, body }: NetworkMessage, mentions: Mention[]): void {
+    if (body.type === 'write') this.#store(mentions);
+    if (body.type === 'cas') this.#pendingCas.set(getCallKey(src, dest, body.msg_id), mentions);
+  }
+
+  #recordServiceReply({ src, dest, body }: NetworkMessage): void {
+    const key = getCallKey(dest, src, body.in_reply_to);
+    if (body.type === 'cas_ok') this.#store(this.#pendingCas.get(key) ?? []);
+    this.#pendingCas.delete(key);
+  }
+
+  #store(mentions: readonly Mention[]): void {
+    for (const { key, field } of mentions) getOrAdd(this.#stored, key, () => new Set()).add(field);
+  }
+
+  /** A read is a successful reply that has exactly one list. */
+  #recordClientReply({ src, dest, body }: NetworkMessage, time: Nanoseconds): void {
+    const node = this.#nodes.get(src);
+    const [list, otherList] = Object.values(body).filter((part) => Array.isArray(part));
+    if (!node || !list || otherList || body.type === 'error') return;
+    const { life } = node;
+    const { isAdded, hasDisks } = this.#options;
+    for (const element of list) {
+      const key = jsonKey(element);
+      let holding = this.#getHolding(node, key);
+      if (!holding && !isAdded(key)) continue;
+      holding ??= this.#getOrAddHolding(node, key);
+      // After a restart, a value that was seen before can come from the node's disk.
+      if (!holding.seenIn) this.#weighSources(holding);
+      holding.markSeen(life, time);
+    }
+    const request = this.#requests.get(dest);
+    if (!request || request.id !== body.in_reply_to) return;
+    const handlingTime = hasDisks ? HANDLING_TIME_WITH_DISK : HANDLING_TIME;
+    life.readUntil = Math.max(life.readUntil, request.time - handlingTime);
+  }
+
+  /** Draws conclusions from the arrivals of a value that a read has returned for the first time. */
+  #weighSources(holding: Holding): void {
+    this.#hasCrossed = true;
+    for (const { field, life, firstAt } of holding.arrivals) {
+      const isUnrefuted = field.status === 'possible' || field.status === 'proven';
+      if (isUnrefuted && firstAt < life.readUntil) this.#refute(field, 'announces');
+    }
+    const [source, other] = holding.findSources();
+    if (!source) this.#hasHiddenChannel = true;
+    else if (!other && source.status === 'possible') this.#prove(source);
+  }
+
+  #prove(field: Field): void {
+    field.status = 'proven';
+    this.#hasProvenField = true;
+  }
+
+  #refute(field: Field, status: 'announces' | 'rejected'): void {
+    this.#hasHiddenChannel ||= field.status === 'proven';
+    field.status = status;
+  }
+
+  #forgetOldestMessages(): void {
+    for (const id of this.#inFlight.keys()) {
+      if (this.#inFlight.size <= MAX_IN_FLIGHT / 2) return;
+      this.#inFlight.delete(id);
+    }
+  }
+
+  #getHolding({ index }: TracedNode, key: unknown): Holding | undefined {
+    return this.#holdings.get(key)?.[index];
+  }
+
+  #getOrAddHolding({ index }: TracedNode, key: unknown): Holding {
+    return (getOrAdd(this.#holdings, key, () => [])[index] ??= new Holding());
+  }
+}
+
+const getCallKey = (node: EndpointId, service: EndpointId, msgId: unknown) =>
+  `${node} ${service} ${String(jsonKey(msgId ?? null))}`;

@@ -1,0 +1,84 @@
+import { expect, it } from '@jest/globals';
+import type { Fault } from '../../../../src/harness/faults/fault.ts';
+import { explainRun } from '../../../../src/harness/report/explain-run.ts';
+import { traceFormat, type WireFormat } from './traced-run.ts';
+import { announce, base64, extend, flood, plain } from './wire-formats.ts';
+
+/** Clients add 5, 6, and 7 at n0 of a line of three nodes, one second apart. */
+const operations = [5, 6, 7].map((value, index) => ({
+  time: index * 1e9,
+  worker: 0,
+  f: 'broadcast',
+  value,
+}));
+const trace = (format: WireFormat, schedule: Fault[] = []) =>
+  traceFormat(format, { nodeCount: 3, operations, schedule });
+
+/** Keeps a node from calling one of its handlers for value 6. */
+const skip =
+  (
+    format: WireFormat,
+    node: string,
+    handler: string,
+    getValue: (argument: any) => number,
+  ): WireFormat =>
+  (self) => {
+    const handlers = format(self);
+    const isSkipped = (argument: unknown) => self.id === node && getValue(argument) === 6;
+    return {
+      ...handlers,
+      [handler]: (argument, from) => isSkipped(argument) || handlers[handler]!(argument, from),
+    };
+  };
+
+const unforwarded = skip(flood(...plain), 'n1', 'stored', (value) => value);
+const cutN2: Fault = { kind: 'partition', shape: 'one', from: 0.9, to: 1.5, cuts: { n2: ['n1'] } };
+
+it.each<[string, WireFormat, Fault[], string]>([
+  [
+    'a node does not forward it',
+    unforwarded,
+    [],
+    'Value 6 never reached n2: no node sent it there',
+  ],
+  [
+    'a partition drops it',
+    flood(...plain),
+    [cutN2],
+    'Value 6 never reached n2: the message that n1 sent to n2 at 1.10 s was lost (n1 → n2 was partitioned), and no other message carried it there',
+  ],
+  [
+    'a node discards it',
+    skip(flood(...plain), 'n2', 'push', plain[1]),
+    [],
+    'n2 received value 6 from n1 in a "push" message at 1.20 s, but its last read did not include the value. Either the message was not handled, or the value was dropped',
+  ],
+  [
+    'a node discards its encoded form',
+    skip(flood(...base64), 'n2', 'push', base64[1]),
+    [],
+    'No read from n2 included value 6. The messages do not show whether it arrived there',
+  ],
+  [
+    'a node announces it but never sends it',
+    skip(announce(...plain), 'n1', 'want', ({ ids }) => ids[0]),
+    [],
+    'No read from n2 included value 6. The "have" message that arrived at n2 from n1 at 1.40 s listed 6. Either the message was not handled, the value was dropped, or the message did not carry it',
+  ],
+  [
+    'nodes ignore the messages that would repair its loss',
+    extend(flood(...plain), (self) => ({
+      broadcast: ({ message }) =>
+        message === 7 && self.send(self.peers, { type: 'sync', all: [6] }),
+    })),
+    [cutN2],
+    'No read from n2 included value 6. The "sync" message that arrived at n2 from n0 at 2.10 s listed 6. Either the message was not handled, the value was dropped, or the message did not carry it',
+  ],
+])('the diagnosis of a missing value is true if %s', async (_, format, schedule, cause) => {
+  expect((await trace(format, schedule)).causes[0]).toBe(cause);
+});
+
+it('the diagnosis is the same in a report that starts after the value was sent', async () => {
+  const { run, results } = await trace(flood(...plain), [cutN2]);
+  expect(explainRun(run, [], 'maelstrom', 2.5).results).toEqual(results);
+});
