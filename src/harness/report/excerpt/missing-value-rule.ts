@@ -1,19 +1,16 @@
-import { isSameJson } from '../../../node/wire/canonical-json.ts';
+import { isSameJson, jsonKey } from '../../../node/wire/canonical-json.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { isClient } from '../../cluster/network/network.ts';
-import { select, selectFirstDelivered, type Selection } from './exchanges.ts';
-import { type ClientOperation, type ExcerptRule, selectOperation, selectRequest } from './rule.ts';
+import type { ValuePath } from '../recording/record-values.ts';
+import { type Selection, selectMessages } from './exchanges.ts';
+import { type ClientOperation, type ExcerptRule, selectRequest } from './rule.ts';
 
-/** The maximum number of messages of each kind. */
-const MAX_ADD_TRAFFIC = 4;
-const MAX_CARRIERS = 5;
-const MAX_LINK_TRAFFIC = 4;
-
-const ID_FIELDS = new Set(['msg_id', 'in_reply_to']);
+/** The maximum number of messages to show of those that a node sent after it got the value. */
+const MAX_NEXT_MESSAGES = 4;
 
 /**
- * Chooses the reader's last read, the add of the value, the messages that carry it, and the next
- * messages between the reader and the nodes that have it.
+ * Shows where a value stopped. Chooses the reader's last read, the add of the value, the message
+ * that brought it to the last node that had it, and the next messages of that node.
  */
 export function createMissingValueRule(
   value: unknown,
@@ -23,6 +20,7 @@ export function createMissingValueRule(
   let add: ClientOperation | undefined;
   let read: ClientOperation | undefined;
   return {
+    needsPaths: true,
     observe(operation, event) {
       if (adding.has(event.f)) {
         if (!add && isSameJson(event.value, value)) add = operation;
@@ -30,43 +28,44 @@ export function createMissingValueRule(
         read = operation;
       }
     },
-    select: () => (add && read ? selectPropagation(value, add, read) : []),
+    select: (paths) => (add && read ? selectLastHop(paths?.get(jsonKey(value)), add, read) : []),
   };
 }
 
-function selectPropagation(
-  value: unknown,
+const selectById = (id: number | undefined) => selectMessages(1, (message) => message.id === id);
+
+function selectLastHop(
+  { holders = [], carriers = [] }: Partial<ValuePath> = {},
   add: ClientOperation,
   read: ClientOperation,
 ): Selection[] {
-  const [addRequest, addTraffic] = selectOperation(add, MAX_ADD_TRAFFIC);
-  // Selections fill up as the journal is read, so these conditions describe the run so far.
-  const wasAdded = () => addRequest.exchanges.length > 0;
-  const carriers = select('first', MAX_CARRIERS, ({ src, body }) => {
-    if (!wasAdded() || isClient(src)) return false;
-    return Object.keys(body).some((name) => !ID_FIELDS.has(name) && contains(body[name], value));
-  });
-  const hasValue = (node: EndpointId) => {
-    if (node === add.node) return wasAdded();
-    return carriers.exchanges.some(
-      ({ message, deliveries }) => message.dest === node && deliveries > 0,
-    );
-  };
-  const linkTraffic = select('first', MAX_LINK_TRAFFIC, ({ src, dest }) =>
-    dest === read.node ? hasValue(src) : src === read.node && hasValue(dest),
-  );
-  const lastHop = select(
-    'first',
-    1,
-    (message) => message.dest === read.node && carriers.matches(message),
-  );
-  const arrival = selectFirstDelivered(lastHop.matches);
-  return [selectRequest(read), addRequest, arrival, lastHop, carriers, linkTraffic, addTraffic];
-}
-
-/** Returns whether JSON data is the value, or contains it at any depth. */
-function contains(data: unknown, value: unknown): boolean {
-  if (typeof data !== 'object' || data === null) return data === value;
-  if (typeof value === 'object' && isSameJson(data, value)) return true;
-  return Object.values(data).some((part) => contains(part, value));
+  const addRequest = selectRequest(add);
+  // If no message is known to have delivered the value, its trace ends at the add.
+  const last = holders
+    .filter(({ messageId }) => messageId !== undefined)
+    .toSorted((a, b) => a.firstAt - b.firstAt || a.messageId! - b.messageId!)
+    .at(-1);
+  const holder = last?.node ?? add.node;
+  const arrival = last ? selectById(last.messageId) : selectRequest(add);
+  // Selections fill up as the journal is read, so this condition describes the run so far.
+  const selectNext = (limit: number, receiver?: EndpointId) =>
+    selectMessages(limit, ({ src, dest }) => {
+      if (src !== holder || isClient(dest) || (receiver ?? dest) !== dest) return false;
+      return Boolean(arrival.exchanges[0]?.deliveries);
+    });
+  const next = selectNext(MAX_NEXT_MESSAGES);
+  arrival.getNote = () =>
+    next.exchanges.every((exchange) => exchange === arrival.exchanges[0]?.reply)
+      ? `${holder} sent nothing after this, except to clients`
+      : undefined;
+  const toReader = carriers.map(({ message }) => message).filter(({ dest }) => dest === read.node);
+  const lastAttempt = toReader.findLast(({ arrivedAt }) => arrivedAt.length > 0) ?? toReader.at(-1);
+  return [
+    selectRequest(read),
+    addRequest,
+    arrival,
+    selectById(lastAttempt?.id),
+    next,
+    selectNext(1, read.node),
+  ];
 }

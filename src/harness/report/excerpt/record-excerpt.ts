@@ -1,8 +1,10 @@
 import type { Evidence, Rules } from '../../checkers/finding.ts';
+import { hasType } from '../../checkers/finding-types.ts';
 import type { HistoryEvent } from '../../history/history.ts';
-import type { Transcript } from '../../results/read-journal.ts';
+import type { JournalLine, Transcript } from '../../results/read-journal.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
 import { createClientNodeLookup, resolveTestWorkload } from '../../runner/test-options.ts';
+import type { RecordedRun } from '../recording/record-run.ts';
 import { chooseRule } from './choose-rule.ts';
 import { ExchangeCollector } from './exchanges.ts';
 import type { ClientOperation, ExcerptRule } from './rule.ts';
@@ -12,12 +14,13 @@ interface ExcerptRecording {
   transcript: Transcript;
   /** The evidence that the excerpt is about. */
   evidence: Evidence;
-  getLines(): string[];
+  getLines(paths?: RecordedRun['paths']): string[];
 }
 
 /**
- * Records the messages around the first failing finding that has a rule. It observes the reading
- * that the report does anyway, because parsing a journal again would cost far more than the excerpt.
+ * Records the messages around the first failing finding that has a rule, or else around a value that
+ * some nodes lack. It observes the reading that the report does anyway, because parsing a journal
+ * again would cost far more than the excerpt. Only a rule that needs paths reads the journal again.
  */
 export function recordExcerpt(run: SavedRunRecord, rules: Rules): ExcerptRecording | undefined {
   let hasFailed = false;
@@ -36,21 +39,25 @@ export function recordExcerpt(run: SavedRunRecord, rules: Rules): ExcerptRecordi
       yield item;
     }
   }
-  for (const finding of run.results.findings) {
-    const isFailing = finding[rules] === false;
-    const rule = isFailing && attempt(() => chooseRule(finding, run));
+  const { findings } = run.results;
+  const failures = findings.filter((finding) => finding[rules] === false);
+  for (const finding of [...failures, ...findings.filter((other) => hasType(other, 'hidden'))]) {
+    const rule = attempt(() => chooseRule(finding, run));
     if (!rule) continue;
     let collector: ExchangeCollector | undefined;
+    const collect = (line: JournalLine, paths?: RecordedRun['paths']) =>
+      (collector ??= new ExchangeCollector(rule.select(paths))).add(line);
     return {
       transcript: {
         events: () => observe(run.events(), createOperationFeed(rule, run)),
-        messages: () =>
-          observe(run.messages(), (line) =>
-            (collector ??= new ExchangeCollector(rule.select())).add(line),
-          ),
+        messages: () => (rule.needsPaths ? run.messages() : observe(run.messages(), collect)),
       },
       evidence: finding.evidence[0] ?? {},
-      getLines: () => attempt(() => collector?.format(run.loadBeganAt)) ?? [],
+      getLines: (paths) =>
+        attempt(() => {
+          if (rule.needsPaths) for (const line of run.messages()) collect(line, paths);
+          return collector?.format(run.loadBeganAt);
+        }) ?? [],
     };
   }
   return undefined;

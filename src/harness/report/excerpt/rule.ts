@@ -2,6 +2,7 @@ import type { EndpointId } from '../../../node/wire/message.ts';
 import { isClient } from '../../cluster/network/network.ts';
 import type { Nanoseconds } from '../../cluster/time/clock.ts';
 import type { HistoryEvent } from '../../history/history.ts';
+import type { RecordedRun } from '../recording/record-run.ts';
 import { select, type Selection } from './exchanges.ts';
 
 /** An operation of the history, with the data that identifies its request in the journal. */
@@ -18,13 +19,15 @@ export interface ClientOperation {
 
 /** Chooses operations while the history is read, and then selects their messages. */
 export interface ExcerptRule {
+  /** Set if `select` needs the paths of values, which are known only after the journal was read. */
+  needsPaths?: boolean;
   /** Called for the invocation and for the completion of each operation. */
   observe(operation: ClientOperation, event: HistoryEvent): void;
   /**
    * Returns the selections in order of importance. Each message is also offered to them in this
    * order, so a condition that reads an earlier selection may already find the message there.
    */
-  select(): Selection[];
+  select(paths?: RecordedRun['paths']): Selection[];
 }
 
 /** Selects an operation's first request. */

@@ -82,3 +82,35 @@ it('the diagnosis is the same in a report that starts after the value was sent',
   const { run, results } = await trace(flood(...plain), [cutN2]);
   expect(explainRun(run, [], 'maelstrom', 2.5).results).toEqual(results);
 });
+
+const getExcerpt = ({ excerpt }: Awaited<ReturnType<typeof trace>>) =>
+  excerpt[0]?.[1].replaceAll(/c\d+/g, 'c').split('\n');
+
+it('the excerpt shows the last node that had a value, and what that node sent next', async () => {
+  expect(getExcerpt(await trace(unforwarded))).toEqual([
+    '  1.000 c→n0 broadcast {"message":6} ⇒ broadcast_ok',
+    '  1.100 n0→n1 push {"value":6}',
+    '  2.200 n1→n2 push {"value":7}',
+    '> 5.000 c→n2 read ⇒ read_ok {"messages":[5,7]}',
+  ]);
+});
+
+it('the excerpt says that the last node that had a value sent nothing', async () => {
+  const format = skip(flood(...plain), 'n1', 'stored', (value) => Math.min(value, 6));
+  expect(getExcerpt(await trace(format))?.slice(1, 3)).toEqual([
+    '  1.100 n0→n1 push {"value":6}',
+    '        (n1 sent nothing after this, except to clients)',
+  ]);
+});
+
+it('the excerpt shows the messages that followed the add of an encoded value', async () => {
+  const lines = getExcerpt(await trace(skip(flood(...base64), 'n1', 'stored', (value) => value)));
+  expect(lines?.[1]).toBe(`  1.100 n0→n1 push {"data":"${btoa('6')}"}`);
+});
+
+it('a valid test has an excerpt for a value that is not replicated', async () => {
+  const fromN2 = operations.map((operation) => ({ ...operation, worker: 2 }));
+  const traced = await traceFormat(unforwarded, { nodeCount: 3, operations: fromN2 });
+  expect(traced.results).toMatchObject({ 'valid?': true, findings: [{ type: 'hidden' }] });
+  expect(getExcerpt(traced)).toContain('  1.100 n2→n1 push {"value":6}');
+});
