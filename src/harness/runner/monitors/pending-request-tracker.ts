@@ -45,6 +45,8 @@ export interface MisdirectedReply {
   readonly kind: 'second' | 'other type' | 'not asked';
   /** The request that `in_reply_to` refers to, if that request was pending. */
   readonly request?: Body | undefined;
+  /** Whether the recipient was itself waiting for a reply of this type. */
+  readonly isRecipientWaiting: boolean;
 }
 
 /** A request from a node to another node or a service, with its delivery and reply times. */
@@ -90,6 +92,8 @@ class NodeTraffic {
    * The IDs of requests that were pending when the node was killed. Their replies may still arrive.
    */
   readonly abandonedIds = new Set<unknown>();
+  /** The keys of the latest requests from nodes. Several requests of one node can share a `msg_id`. */
+  readonly receivedRpcs = new Set<string>();
   /** Unanswered client requests since the node last started, by `getRequestKey`, oldest first. */
   readonly pendingClientRequests = new Map<string, ArrivedRequest>();
   /** The keys of the client requests that the node replied to most recently. */
@@ -136,7 +140,7 @@ interface LateReply {
   afterSeconds: number;
 }
 
-const getRequestKey = (client: EndpointId, msgId: unknown) => `${client} ${String(msgId)}`;
+export const getRequestKey = (sender: EndpointId, msgId: unknown) => `${sender} ${String(msgId)}`;
 
 /**
  * Tracks the requests that each node has sent and received, and which of them still await a reply.
@@ -215,6 +219,9 @@ export class PendingRequestTracker implements Journal {
     if (isClient(src)) {
       recipient.handling = { message, arrivedAt: time };
       this.#recordClientRequest(recipient, recipient.handling);
+    } else {
+      recipient.receivedRpcs.add(getRequestKey(src, body.msg_id));
+      evictOldest(recipient.receivedRpcs);
     }
     const wasIdle = recipient.unanswered === 0 && recipient.pendingRpcs.size === 0;
     recipient.unanswered++;
@@ -263,7 +270,14 @@ export class PendingRequestTracker implements Journal {
     const isIntended = ({ message: { body: requestBody } }: ArrivedRequest) =>
       kind === 'not asked' && requestBody.msg_id === body.in_reply_to;
     const intended = waiting.find(isIntended) ?? waiting[0];
-    if (intended) intended.misdirectedReply = { message, kind, request: request?.message.body };
+    if (!intended) return;
+    const isRecipientWaiting = waiting.some((candidate) => candidate.message.src === dest);
+    intended.misdirectedReply = {
+      message,
+      kind,
+      request: request?.message.body,
+      isRecipientWaiting,
+    };
   }
 
   #recordReplyWithoutId({ src, dest, body }: NetworkMessage): void {
@@ -299,30 +313,26 @@ export class PendingRequestTracker implements Journal {
     return [...requests].filter(({ arrivedAt }) => arrivedAt >= since);
   }
 
-  /** Detects a reply that was sent to a node although a client is waiting for it. */
-  findMisdirectedReply({
-    src,
-    dest,
-    body,
-  }: NetworkMessage): { node: EndpointId; client: EndpointId } | undefined {
+  /** Returns the client request that a reply matches, if it went to a node that didn't ask for it. */
+  findMisdirectedRequest({ src, dest, body }: NetworkMessage): NetworkMessage | undefined {
     if (!isReply(body) || isClient(dest)) return undefined;
     // Clients never send replies. If `src` is a client, the node reused the request's envelope
     // without swapping `src` and `dest`.
     const node = isClient(src) ? dest : src;
     const recipient = this.#trafficByNode.get(dest);
     const key = jsonKey(body.in_reply_to);
-    if (node === src && (recipient?.pendingRpcs.has(key) || recipient?.abandonedIds.has(key))) {
-      return undefined;
-    }
-    const request = this.#trafficByNode
-      .get(node)
-      ?.inbox.find(
-        (candidate) =>
-          isClient(candidate.src) &&
-          candidate.body.msg_id === body.in_reply_to &&
-          body.type === `${candidate.body.type}_ok`,
-      );
-    return request && { node, client: request.src };
+    const { inbox, receivedRpcs } = this.#trafficByNode.get(node) ?? {};
+    const wasAsked =
+      recipient?.pendingRpcs.has(key) ||
+      recipient?.abandonedIds.has(key) ||
+      receivedRpcs?.has(getRequestKey(dest, body.in_reply_to));
+    if (node === src && wasAsked) return undefined;
+    return inbox?.find(
+      (candidate) =>
+        isClient(candidate.src) &&
+        candidate.body.msg_id === body.in_reply_to &&
+        body.type === `${candidate.body.type}_ok`,
+    );
   }
 
   /**

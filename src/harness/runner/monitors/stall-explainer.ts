@@ -206,10 +206,17 @@ export function describeWrongRecipient(
 export function describeMisdirectedReply(
   node: EndpointId,
   { src: client, body: request }: NetworkMessage,
-  { kind, message: reply, request: otherRequest }: MisdirectedReply,
+  { kind, message: reply, request: otherRequest, isRecipientWaiting }: MisdirectedReply,
 ): string {
-  if (kind === 'not asked') return describeWrongRecipient(node, reply, client);
   const { dest, body } = reply;
+  if (kind === 'not asked') {
+    if (body.in_reply_to === request.msg_id && !isRecipientWaiting)
+      return describeWrongRecipient(node, reply, client);
+    const sent = `${node} sent the reply ${quote(body)} to ${dest}`;
+    return dest === client
+      ? `${sent}, but the request of ${client} had msg_id ${quote(request.msg_id)}. Set in_reply_to to the request's msg_id`
+      : `${sent}, which sent no request with that msg_id, and never replied to ${quote(request)} from ${client}. Set dest to the request's src, and in_reply_to to its msg_id`;
+  }
   const sent =
     kind === 'second'
       ? `replied twice to request ${String(body.in_reply_to)} from ${dest}`

@@ -16,6 +16,7 @@ import type { HistoryEvent } from '../../history/history.ts';
 import { RpcTimeoutDetector } from './rpc-timeout-detector.ts';
 import {
   type ArrivedRequest,
+  getRequestKey,
   type TrackedRpc,
   PendingRequestTracker,
 } from './pending-request-tracker.ts';
@@ -83,6 +84,8 @@ export class UnresponsiveNodeDetector implements Journal {
   readonly #explained = new WeakSet<ArrivedRequest>();
   /** The most recent invalid reply from each node. */
   readonly #invalidReplies = new Map<EndpointId, InvalidReply>();
+  /** The replies that seem to have gone to a node instead of a client that still has no reply. */
+  readonly #suspectedReplies = new Map<string, InvalidReply & { node: EndpointId }>();
   loadBeganAt: Nanoseconds = 0;
 
   constructor(options: DetectorOptions) {
@@ -116,13 +119,7 @@ export class UnresponsiveNodeDetector implements Journal {
   }
 
   sent(message: NetworkMessage, time: Nanoseconds): void {
-    const misdirected = this.#requests.findMisdirectedReply(message);
-    if (misdirected) {
-      const { node, client } = misdirected;
-      const explanation = describeWrongRecipient(node, message, client);
-      this.recordInvalidReply(node, explanation);
-      addExplanation(this.#misdirected, explanation);
-    }
+    this.#checkRecipient(message, time);
     const rpc = this.#requests.sent(message, time);
     if (rpc && !isReply(message.body)) {
       this.#rpcTimeouts.recordRequest(rpc);
@@ -132,6 +129,18 @@ export class UnresponsiveNodeDetector implements Journal {
     if (this.#silences.size === 0 || !hasReplyField(message.body)) return;
     const silence = this.#silences.get(message.src);
     if (silence) silence.until ??= time;
+  }
+
+  /** A node's own requests can match a client's by chance, so a later reply to the client clears it. */
+  #checkRecipient(message: NetworkMessage, at: Nanoseconds): void {
+    const request = this.#requests.findMisdirectedRequest(message);
+    if (request) {
+      const { src: client, dest: node, body } = request;
+      const text = describeWrongRecipient(node, message, client);
+      this.#suspectedReplies.set(getRequestKey(client, body.msg_id), { node, at, text });
+    } else if (this.#suspectedReplies.size > 0) {
+      this.#suspectedReplies.delete(getRequestKey(message.dest, message.body.in_reply_to));
+    }
   }
 
   received(message: NetworkMessage, time: Nanoseconds): void {
@@ -249,6 +258,12 @@ export class UnresponsiveNodeDetector implements Journal {
    */
   conclude(loop?: { type: unknown }): { findings: Suspicion[]; cycle: string | undefined } {
     const { nodeIds, replyTimeoutMs, causeOfMessageLoss } = this.#options;
+    for (const { node, ...reply } of this.#suspectedReplies.values()) {
+      addExplanation(this.#misdirected, reply.text);
+      if (reply.at >= (this.#invalidReplies.get(node)?.at ?? 0))
+        this.#invalidReplies.set(node, reply);
+    }
+    this.#suspectedReplies.clear();
     const cycle = loop && this.#explainCycle(loop.type);
     const explainer = new StallExplainer({
       requests: this.#requests,
