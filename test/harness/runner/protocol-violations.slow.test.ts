@@ -45,7 +45,12 @@ const cases: Case[] = [
     0,
     /^VALID[^]*wrong reply .*\n.*an error that has no integer code/,
   ],
-  ['init_ok_with_parts', broadcast, 0, /^VALID[^]*wrong reply .*\n.*\/node_id is not allowed/],
+  [
+    'init_ok_with_parts',
+    broadcast,
+    0,
+    /^VALID(?![^]*Maelstrom treats)[^]*wrong reply .*\n.*\/node_id is not allowed[^]*Maelstrom accepts this reply/,
+  ],
   ['no_newline', broadcast, 1, /^INVALID[^]*n\d wrote \{.*"init_ok".* without a trailing newline/],
   ['init_okay', broadcast, 1, /^INVALID[^]*\/type must be "init_ok", found "init_okay"/],
   ['speaks_first', broadcast, 1, /^INVALID[^]*Node n\d printed a line that is not JSON/],

@@ -35,6 +35,11 @@ export function withShortName(violation: Finding): Finding & { name: string } {
 export const getExplanationLines = ({ evidence }: Finding): readonly string[] =>
   evidence[0]?.why ?? [];
 
+/** Returns a copy of a node's violation with one more line of explanation. */
+export function withExplanation(violation: Finding, line: string): Finding {
+  return { ...violation, evidence: [{ why: [...getExplanationLines(violation), line] }] };
+}
+
 /** A line from a node's stdout and its 1-based line number. */
 export interface PrintedLine {
   number: number;
