@@ -52,8 +52,8 @@ export function createShortfallFinder(
       );
       return sumDeltas(unreplicated) === 0 ? [] : [{ node, at, unreplicated }];
     });
-    if (losses.length === 0) return [];
     const lost = [...new Set(losses.flatMap(({ unreplicated }) => unreplicated))];
+    if (getMaxEffect(lost, missingAmount) === 0) return [];
     const killClauses = [...new Set(losses.map(({ node }) => node))].map((node) => {
       const times = losses
         .filter((loss) => loss.node === node)
@@ -82,8 +82,7 @@ export function createShortfallFinder(
     const missed = adds.filter(({ node, endedAt }) =>
       partitions.some((period) => isSenderBlocked(node, endedAt, period)),
     );
-    const maxDifference = missed.reduce((size, { by }) => size + Math.abs(by), 0);
-    if (missed.length === 0 || maxDifference < Math.abs(missingAmount)) return [];
+    if (getMaxEffect(missed, missingAmount) < Math.abs(missingAmount)) return [];
     const senders = formatWordList(
       [...new Set(partitions.flatMap(({ blockedSenders }) => blockedSenders))].toSorted(),
     );
@@ -119,9 +118,17 @@ function toExplanation(
     : {
         why: [],
         asks: [
-          `${explanation}. Could that explain part of the difference of ${missingAmount} from the expected sum?`,
+          `${explanation}. Could that explain part of the difference of ${Math.abs(missingAmount)} from the sum of the acknowledged adds?`,
         ],
       };
+}
+
+/**
+ * Returns how much of a difference the loss of some adds can explain. Losing a positive add only
+ * lowers a sum, and losing a negative add only raises it.
+ */
+function getMaxEffect(adds: readonly { by: number }[], missingAmount: number): number {
+  return Math.abs(sumDeltas(adds.filter(({ by }) => by * missingAmount > 0)));
 }
 
 /** A period during which a partition blocked messages from some senders to one node. */

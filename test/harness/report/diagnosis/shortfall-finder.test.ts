@@ -13,9 +13,10 @@ function explain(
   schedule: Fault[],
   sent: Pick<RecordedMessage, 'src' | 'dest' | 'sentAt'>[],
   value = 4,
+  deltas = [3, 4],
 ) {
   const options = { ...completeOptions({ workload: 'g-counter', nodeCount: 3 }), workload: '' };
-  const additions = [3, 4].map((by, process) => {
+  const additions = deltas.map((by, process) => {
     const time = (process + 1) * 1e6;
     const times = { invokedAt: time, endedAt: time };
     return {
@@ -83,9 +84,21 @@ it('the shortfall finder only suggests a fault that does not account for the exa
     why: [],
     asks: [
       expect.stringMatching(
-        /total 3\. Could that explain part of the difference of 6 from the expected sum\?$/,
+        /total 3\. Could that explain part of the difference of 6 from the sum of the acknowledged adds\?$/,
       ),
     ],
   });
   expect(explain([partition], [replication], 5)).toMatchObject({ why: [] });
 });
+
+it.each([
+  ['kill', kill, []],
+  ['partition', partition, [replication]],
+])(
+  'the shortfall finder blames a %s for a high sum only if it lost a decrement',
+  (_, fault, sent) => {
+    expect(explain([fault], sent, 9)).toBeUndefined();
+    expect(explain([fault], sent, 4, [-3, 4])?.why).toHaveLength(1);
+    expect(explain([fault], sent, -1, [-3, 4])).toBeUndefined();
+  },
+);
