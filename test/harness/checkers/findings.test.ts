@@ -5,6 +5,7 @@ import {
   createUnknownFinding,
 } from '../../../src/harness/checkers/finding.ts';
 import type { Checker } from '../../../src/harness/checkers/checker.ts';
+import { KafkaChecker } from '../../../src/harness/checkers/kafka/kafka-checker.ts';
 import { TestChecker } from '../../../src/harness/checkers/test-checker.ts';
 import { buildSequentialHistory, type Step } from '../../support/histories/sequential-history.ts';
 import { parseExact } from '../../../src/node/wire/exact-json.ts';
@@ -467,5 +468,44 @@ it('the Kafka checker does not call a message skipped that the client received',
   ];
   const { findings } = checkWorkloadHistory('kafka', buildSequentialHistory(steps));
   const skip = findings.find(({ type }) => type === 'poll-skip')!;
-  expect(skip.sentence ?? skip.problem).toMatch(/^A poll skipped messages/);
+  expect(skip.sentence ?? skip.problem).toMatch(/as a side effect/);
+});
+
+/** Returns the description of each finding in a Kafka history, by type. */
+function describeKafkaFindings(steps: Step[]): Record<string, string> {
+  const checker = new TestChecker(new KafkaChecker(), undefined, { nameOf: () => 'n0' });
+  for (const event of buildSequentialHistory(steps)) checker.add(event);
+  const { findings } = checker.conclude();
+  return Object.fromEntries(
+    findings.map(({ type, problem, sentence }) => [type, `${problem} ${sentence}`]),
+  );
+}
+
+it.each([1, -1, 3])(
+  'the Kafka checker blames neither polls nor a reused offset if sends report offsets off by %i',
+  (error) => {
+    const records = Array.from({ length: 12 }, (_, index): [number, number] => [
+      index + 1,
+      index + 1,
+    ]);
+    const texts = describeKafkaFindings([
+      ...records.map(([offset, message]) => send(message, offset + error)),
+      poll(...records.slice(0, 5)),
+      poll(...records.slice(5)),
+    ]);
+    expect(texts['inconsistent-offsets']).toMatch(
+      /^A send and a poll .* was acknowledged for message \d+, but a poll returned message \d+ there$/,
+    );
+    expect(Object.keys(texts).some((type) => type.includes('poll'))).toBe(true);
+    expect(Object.values(texts).join()).not.toMatch(/assigned|skipped|went back|out of log order/);
+  },
+);
+
+it('the Kafka checker says that later messages were polled only if they were', () => {
+  expect(describeKafkaFindings([send(1, 0), send(2, 0), poll([0, 2])])).toMatchObject({
+    'inconsistent-offsets': expect.stringMatching(/was assigned to messages 1 and 2 by n0$/),
+    'lost-write': expect.stringMatching(
+      /same or later offsets .* another message at that offset was$/,
+    ),
+  });
 });

@@ -36,6 +36,13 @@ export interface LogAnomaly {
   index?: number;
   /** Whether Maelstrom misses this occurrence even though it checks for this type. */
   isOverlooked?: boolean;
+  /** For a skip, the messages between the offsets that the client received. */
+  skipped?: readonly KafkaMessage[];
+  /**
+   * Whether the offsets that the client received are in order. Maelstrom still reports the anomaly,
+   * because it places a message that appears at several offsets at only one of them.
+   */
+  isSideEffect?: boolean;
 }
 
 /** Anomalies that Maelstrom does not check. */

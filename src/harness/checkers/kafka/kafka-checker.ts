@@ -1,31 +1,18 @@
 import { type Evidence, Suspicion, markUnknownForMaelstrom } from '../finding.ts';
 import type { HistoryOperation } from '../../history/operation-tracker.ts';
-import { groupBy } from '../../utils/group-by.ts';
-import { formatCountedNoun, formatWordList } from '../../utils/format.ts';
-import {
-  type ClientNodeNames,
-  type Checker,
-  type CheckResult,
-  formatValueList,
-  unnamedNodes,
-} from '../checker.ts';
+import { formatCountedNoun } from '../../utils/format.ts';
+import { type Checker, type CheckResult, unnamedNodes } from '../checker.ts';
 import {
   type LogAnomaly,
   isAllowedByMaelstrom,
   kafkaAnomalies,
   type KafkaAnomalyType,
 } from './kafka-anomaly.ts';
+import { AnomalyDescriber } from './anomaly-describer.ts';
 import { findInventedCommits, findLostCommits } from './commit-anomalies.ts';
-import {
-  isOkPoll,
-  isOkSend,
-  type KafkaOperation,
-  type KafkaKey,
-  readKafkaOperation,
-} from './kafka-operation.ts';
+import { isOkPoll, isOkSend, type KafkaOperation, readKafkaOperation } from './kafka-operation.ts';
 import { readKeyLogs } from './key-log.ts';
 import { buildLogDiagram } from './log-diagram.ts';
-import type { LogDiagramData, LogDiagramRow } from '../anomaly-diagram.ts';
 import { findMessageAnomalies } from './message-anomalies.ts';
 import { findOrderAnomalies } from './order-anomalies.ts';
 
@@ -59,16 +46,20 @@ export class KafkaChecker implements Checker {
       ...findInventedCommits(operations),
       ...findLostCommits(operations),
     ];
-    const suspicions = Object.entries(kafkaAnomalies).map(([name, problem]) => {
+    const describer = new AnomalyDescriber(anomalies.length > 0 ? operations : [], nodes);
+    const suspicions = Object.keys(kafkaAnomalies).map((name) => {
       const type = name as KafkaAnomalyType;
       const group = anomalies.filter((anomaly) => anomaly.type === type);
+      // Side effects would only obscure the real occurrences.
+      const real = group.filter(({ isSideEffect }) => !isSideEffect);
+      const problem = describer.describeType(type, real);
       const suspicion = new Suspicion(type, problem, group.every(isAllowedByMaelstrom));
-      for (const anomaly of group) {
+      for (const anomaly of real.length > 0 ? real : group) {
         const isDrawn = suspicion.count < MAX_DIAGRAMS;
         const picture = isDrawn && buildLogDiagram(anomaly, operations, logs.get(anomaly.key));
         suspicion.add(
           () => ({ ...toEvidence(anomaly), ...(picture && { picture }) }),
-          picture ? describeAnomaly(anomaly, picture, nodes, operations) : undefined,
+          isDrawn ? describer.describe(anomaly) : undefined,
         );
       }
       return suspicion;
@@ -110,94 +101,6 @@ function describeSuccess(operations: readonly KafkaOperation[], hasAnomalies: bo
       : '';
   const claim = hasAnomalies ? " by Maelstrom's rules" : ', with none lost or reordered';
   return `${formatCountedNoun(acknowledgedCount, 'acknowledged message')} checked${claim}${others}`;
-}
-
-/**
- * Describes one anomaly. Returns `undefined` if the general description of its type is sufficient.
- */
-function describeAnomaly(
-  { type, key, messages, offsets = [] }: LogAnomaly,
-  { rows }: LogDiagramData,
-  nodes: ClientNodeNames,
-  operations: readonly KafkaOperation[],
-): string | undefined {
-  const [firstMessage, secondMessage] = [messages.slice(0, 1), messages.slice(1, 2)].map((group) =>
-    formatValueList(group),
-  );
-  const offsetList = formatValueList(offsets);
-  switch (type) {
-    case 'duplicate':
-      return `Message ${firstMessage} of log ${key} ${describeOffsetMismatch(key, messages[0], operations) ?? `appears at multiple offsets: ${offsetList}`}`;
-    case 'inconsistent-offsets':
-      return `Offset ${offsetList} of log ${key} ${describeOffsetAssignments(rows, nodes) ?? `holds multiple messages: ${formatValueList(messages)}`}`;
-    case 'lost-write':
-      return `Message ${firstMessage} at offset ${offsetList} of log ${key} was never polled, but later messages were`;
-    case 'nonmonotonic-poll':
-      return `A client polled message ${firstMessage} of log ${key} and then went back to message ${secondMessage}. Check that a poll starts at the requested offset`;
-    case 'int-poll-skip':
-    case 'poll-skip': {
-      // A message that appears at several offsets has a row for each of them.
-      const wrong = rows.filter(({ isWrong, message }) => isWrong && !messages.includes(message));
-      const skipped = [...new Set(wrong.map(({ message }) => message))];
-      if (skipped.length === 0) return undefined;
-      const [{ sent, polled, offset } = {}] = wrong;
-      if (skipped.length === 1 && polled === 0 && sent?.outcome === 'ok') {
-        const byNodeSuffix = nodes === unnamedNodes ? '' : ` by ${nodes.nameOf(sent.process)}`;
-        return `Message ${formatValueList(skipped)} of log ${key} was acknowledged${byNodeSuffix} at offset ${offset}, but no poll returned it: a client received ${firstMessage} and then ${secondMessage}`;
-      }
-      const noun = skipped.length === 1 ? 'Message' : 'Messages';
-      const verb = skipped.length === 1 ? 'was' : 'were';
-      return `${noun} ${formatValueList(skipped)} of log ${key} ${verb} skipped: a client received ${firstMessage} and then ${secondMessage}`;
-    }
-    case 'unseen':
-      return `Message ${firstMessage} at offset ${offsetList} of log ${key} was acknowledged but never polled`;
-    case 'G1a':
-      return `Message ${firstMessage} of log ${key} was polled even though its send failed`;
-    case 'nonmonotonic-send':
-      return `Message ${secondMessage} of log ${key} appears before message ${firstMessage}, which the same client sent earlier`;
-    case 'int-nonmonotonic-poll':
-      return `A poll of log ${key} returned message ${firstMessage} before message ${secondMessage}, which is not the order in the log`;
-    default:
-      return undefined;
-  }
-}
-
-/**
- * Describes a message that was acknowledged at one offset but polled only at others. It may be
- * stored only once, so calling it a duplicate would be misleading.
- */
-function describeOffsetMismatch(
-  key: KafkaKey,
-  message: unknown,
-  operations: readonly KafkaOperation[],
-): string | undefined {
-  const sent = operations
-    .filter(isOkSend)
-    .find((send) => send.key === key && send.message === message);
-  const polled = operations
-    .filter(isOkPoll)
-    .flatMap(({ messages }) => messages.get(key) ?? [])
-    .flatMap(([offset, polledMessage]) => (polledMessage === message ? offset : []));
-  if (!sent || polled.length === 0 || polled.includes(sent.offset)) return undefined;
-  return `was acknowledged at offset ${sent.offset} but polled at ${formatValueList([...new Set(polled)])}`;
-}
-
-/**
- * Describes which nodes assigned the same offset: `was assigned to message 5 by n0 and to message 6
- * by n1`.
- */
-function describeOffsetAssignments(
-  rows: readonly LogDiagramRow[],
-  nodes: ClientNodeNames,
-): string | undefined {
-  const acknowledgedRows = rows.filter(({ isWrong, sent }) => isWrong && sent?.outcome === 'ok');
-  if (nodes === unnamedNodes || acknowledgedRows.length < 2) return undefined;
-  const byNode = groupBy(acknowledgedRows, ({ sent }) => nodes.nameOf(sent?.process as number));
-  const assignments = [...byNode].map(([node, group]) => {
-    const messages = formatValueList(group.map(({ message }) => message));
-    return `to message${group.length > 1 ? 's' : ''} ${messages} by ${node}`;
-  });
-  return `was assigned ${formatWordList(assignments)}`;
 }
 
 function toEvidence({ key, messages, offsets, process, index }: LogAnomaly): Evidence {

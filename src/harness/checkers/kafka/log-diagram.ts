@@ -38,7 +38,7 @@ export function buildLogDiagram(
   );
   const slots = selectNearbySlots(messages, log);
   const polls = selectPolls(anomaly, keyPolls, slots);
-  const wrong = findSkippedMessages(anomaly, slots) ?? messages;
+  const wrong = anomaly.skipped?.length ? anomaly.skipped : messages;
   return {
     kind: 'log',
     polls: polls.map(({ process, ended }) => ({ process, event: ended })),
@@ -54,19 +54,6 @@ export function buildLogDiagram(
       };
     }),
   };
-}
-
-/** Returns the messages that a poll skipped, or `undefined` if the anomaly is not a skip. */
-function findSkippedMessages(
-  { type, messages }: LogAnomaly,
-  slots: readonly Slot[],
-): KafkaMessage[] | undefined {
-  const [from, to] = messages.map((candidate) =>
-    slots.findIndex(([, message]) => message === candidate),
-  );
-  if (!type.endsWith('poll-skip') || from === undefined) return undefined;
-  const skipped = slots.slice(from + 1, to).map(([, message]) => message);
-  return skipped.length > 0 ? skipped : undefined;
 }
 
 /**

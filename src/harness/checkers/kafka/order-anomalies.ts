@@ -8,12 +8,13 @@ import type {
   KafkaMessage,
   KafkaPoll,
   KafkaSend,
+  LogRecord,
 } from './kafka-operation.ts';
 
 /** The last message that a process polled and sent for each key. */
 interface ProcessState {
-  polled: Map<KafkaKey, KafkaMessage>;
-  sent: Map<KafkaKey, KafkaMessage>;
+  polled: Map<KafkaKey, LogRecord>;
+  sent: Map<KafkaKey, KafkaSend>;
   /**
    * The keys whose last poll returned an empty list. Maelstrom accepts any message after such a
    * poll.
@@ -57,11 +58,14 @@ function checkSend(
   { sent }: ProcessState,
   logs: ReadonlyMap<KafkaKey, KeyLog>,
 ): LogAnomaly[] {
-  const { key, message } = send;
+  const { key, message, offset = NaN } = send;
   const before = sent.get(key);
-  sent.set(key, message);
-  if (before === undefined || getDistance(logs.get(key), before, message) >= 1) return [];
-  return [createLogAnomaly('nonmonotonic-send', key, [before, message], { by: send })];
+  sent.set(key, send);
+  if (!before || getDistance(logs.get(key), before.message, message) >= 1) return [];
+  const anomaly = createLogAnomaly('nonmonotonic-send', key, [before.message, message], {
+    by: send,
+  });
+  return [{ ...anomaly, isSideEffect: offset > (before.offset ?? NaN) }];
 }
 
 function checkPoll(
@@ -72,25 +76,36 @@ function checkPoll(
   const anomalies: LogAnomaly[] = [];
   for (const key of poll.emptyKeys) emptied.add(key);
   for (const [key, records] of poll.messages) {
-    const log = logs.get(key);
+    const log = logs.get(key)!;
     let before = polled.get(key);
-    for (const [index, [, message]] of records.entries()) {
-      if (before !== undefined) {
-        const step = getDistance(log, before, message);
-        const name = step > 1 ? 'poll-skip' : step < 1 ? 'nonmonotonic-poll' : undefined;
-        const type = index === 0 ? name : name && (`int-${name}` as const);
-        const isOverlooked = index === 0 && emptied.has(key);
-        if (type) {
-          const anomaly = createLogAnomaly(type, key, [before, message], { by: poll });
-          anomalies.push({ ...anomaly, isOverlooked });
-        }
+    for (const [index, record] of records.entries()) {
+      const step = before ? getDistance(log, before[1], record[1]) : 1;
+      if (before && step !== 1) {
+        const name = step > 1 ? 'poll-skip' : 'nonmonotonic-poll';
+        const type = index === 0 ? name : (`int-${name}` as const);
+        const skipped = step > 1 ? findSkipped(log, before[0], record[0]) : [];
+        anomalies.push({
+          ...createLogAnomaly(type, key, [before[1], record[1]], { by: poll }),
+          isOverlooked: index === 0 && emptied.has(key),
+          isSideEffect: step > 1 ? skipped.length === 0 : record[0] > before[0],
+          skipped,
+        });
       }
-      before = message;
+      before = record;
     }
-    polled.set(key, before as KafkaMessage);
+    polled.set(key, before!);
     emptied.delete(key);
   }
   return anomalies;
+}
+
+/** Returns the messages that appear between two offsets, and nowhere else. */
+function findSkipped(log: KeyLog, fromOffset: number, toOffset: number): KafkaMessage[] {
+  const [from, to] = [log.positions.get(fromOffset)!, log.positions.get(toOffset)!];
+  const between = new Set(log.slots.slice(from + 1, to).flatMap(([, messages]) => [...messages]));
+  return [...between].filter(
+    (message) => log.first.get(message)! > from && log.last.get(message)! < to,
+  );
 }
 
 /**
