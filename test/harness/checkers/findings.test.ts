@@ -509,3 +509,34 @@ it('the Kafka checker says that later messages were polled only if they were', (
     ),
   });
 });
+
+it('a transaction has the same name in every finding, and no other transaction has it', () => {
+  const { findings } = checkWorkloadHistory(
+    'txn-list-append',
+    buildSequentialHistory([
+      ['txn', [['append', 1, 1]], 'fail'],
+      ['txn', [['r', 1, null]], 'ok', [['r', 1, [1]]]],
+      ['txn', [['append', 2, 1]], 'ok'],
+      [
+        'txn',
+        [
+          ['r', 1, null],
+          ['r', 2, null],
+        ],
+        'ok',
+        [
+          ['r', 1, [1]],
+          ['r', 2, [1, 1]],
+        ],
+      ],
+    ]),
+  );
+  const lines = findings.flatMap(({ evidence }) => evidence.flatMap(({ why = [] }) => why));
+  const definitions = lines.flatMap((line) => /^T\d+ \(client \d+, events \d+/.exec(line) ?? []);
+  expect([...new Set(definitions)].toSorted()).toEqual([
+    'T1 (client 0, events 6',
+    'T2 (client 0, events 2',
+    'T3 (client 0, events 0',
+  ]);
+  expect(lines).toContain('T2 read 1 from key 1, which was written by the failed transaction T3.');
+});

@@ -1,5 +1,6 @@
 import { clip } from '../../../../node/wire/quote.ts';
-import { type Evidence, Suspicion } from '../../finding.ts';
+import { getOrAdd } from '../../../utils/get-or-add.ts';
+import { type Evidence, MAX_EVIDENCE, Suspicion } from '../../finding.ts';
 import type { CycleDiagramData } from '../../anomaly-diagram.ts';
 import type { Dependency } from '../graph/dependency-graph.ts';
 import { ANOMALIES } from './anomaly-types.ts';
@@ -7,7 +8,7 @@ import { formatTransactionValue, type Transaction } from '../transaction.ts';
 
 /** One edge of a dependency cycle, with its explanation. */
 export interface CycleStep {
-  /** The names of the two transactions within this anomaly, such as `T1`. */
+  /** The names of the two transactions, such as `T1`. */
   from: string;
   to: string;
   type: Dependency;
@@ -22,9 +23,8 @@ export interface CycleStep {
 
 /** One occurrence of a transactional anomaly. */
 interface Anomaly {
-  /** The transactions involved. They are named T1, T2, and so on, in this order. */
   transactions: readonly Transaction<unknown>[];
-  /** A description that refers to the transactions by those names. */
+  /** A description that refers to the transactions by name. */
   problem: string;
   /** The key involved, if the anomaly concerns a single key. */
   key?: unknown;
@@ -45,13 +45,22 @@ interface Anomaly {
 const MAX_TRANSACTIONS = 12;
 const MAX_OPERATIONS = 12;
 
+/** Returns the name of a transaction, such as `T1`. */
+export type NameTransaction = (transaction: Transaction<unknown>) => string;
+
+/** The number of occurrences of one type, and the first of them, which have no names yet. */
+interface Occurrences {
+  count: number;
+  first: ((name: NameTransaction) => Anomaly)[];
+}
+
 /**
  * Collects anomalies by type, separating those that Maelstrom detects from those that only the
  * strict rules detect.
  */
 export class AnomalyCollector {
-  readonly seen = new Map<string, Suspicion>();
-  readonly #strictOnly = new Map<string, Suspicion>();
+  readonly seen = new Map<string, Occurrences>();
+  readonly #strictOnly = new Map<string, Occurrences>();
   readonly #write: string;
 
   /** Takes the name of the workload's write micro-operation: `w` or `append`. */
@@ -59,37 +68,45 @@ export class AnomalyCollector {
     this.#write = write;
   }
 
+  /** Records an anomaly. `createAnomaly` is called later, and only if a finding shows it. */
+  record(type: string, createAnomaly: Occurrences['first'][number], isStrictOnly = false): void {
+    const byType = isStrictOnly ? this.#strictOnly : this.seen;
+    const occurrences = getOrAdd(byType, type, () => ({ count: 0, first: [] }));
+    if (occurrences.count++ < MAX_EVIDENCE) occurrences.first.push(createAnomaly);
+  }
+
   /**
-   * Records an anomaly. `createAnomaly` is called only while the finding has room for more
-   * evidence.
+   * Returns one finding for each selected type, preferring the occurrences that Maelstrom detects. A
+   * transaction has the same name in all of them, and no other transaction has that name.
    */
-  record(type: string, createAnomaly: () => Anomaly, isStrictOnly = false): void {
-    const suspicions = isStrictOnly ? this.#strictOnly : this.seen;
-    let suspicion = suspicions.get(type);
-    if (!suspicion) {
-      const { name, meaning } = ANOMALIES[type]!;
-      const problem = name ? `${name}: ${meaning}.` : `${meaning}.`;
-      suspicions.set(type, (suspicion = new Suspicion(type, problem, isStrictOnly)));
-    }
-    suspicion.add(() => this.#toEvidence(createAnomaly()));
-    if (suspicion.count > 1) return;
-    suspicion.sentence = summarizeAnomaly(type, suspicion.evidence[0] as Evidence);
-  }
-
-  /** Returns one finding per type, preferring the occurrences that Maelstrom detects. */
-  getFindings(): Suspicion[] {
+  getFindings(isSelected: (type: string) => boolean = () => true): Suspicion[] {
     const others = [...this.#strictOnly].filter(([type]) => !this.seen.has(type));
-    return [...this.seen.values(), ...others.map(([, suspicion]) => suspicion)];
+    const selected = [...this.seen, ...others].filter(([type]) => isSelected(type));
+    const names = new Map<Transaction<unknown>, string>();
+    const name: NameTransaction = (transaction) =>
+      getOrAdd(names, transaction, () => `T${names.size + 1}`);
+    // A summary shows the first occurrence of each type, so those get the lowest numbers.
+    const firstEvidence = selected.map(([, { first }]) => this.#toEvidence(first[0]!(name), name));
+    return selected.map(([type, { count, first }], index) => {
+      const { name: commonName, meaning } = ANOMALIES[type]!;
+      const problem = commonName ? `${commonName}: ${meaning}.` : `${meaning}.`;
+      const finding = new Suspicion(type, problem, !this.seen.has(type));
+      finding.add(firstEvidence[index]!, summarizeAnomaly(type, firstEvidence[index]!));
+      for (const create of first.slice(1)) finding.add(this.#toEvidence(create(name), name));
+      finding.count = count;
+      return finding;
+    });
   }
 
-  #toEvidence(anomaly: Anomaly): Evidence {
-    const { transactions, problem, key: anomalyKey, version, steps = [], describesSteps } = anomaly;
+  #toEvidence(anomaly: Anomaly, name: NameTransaction): Evidence {
+    const { problem, key: anomalyKey, version, steps = [], describesSteps } = anomaly;
+    const transactions = [...new Set(anomaly.transactions)];
     const picture: CycleDiagramData = {
       kind: 'cycle',
       ...(anomalyKey !== undefined && { key: String(anomalyKey) }),
       ...(version !== undefined && { version: formatTransactionValue(version) }),
-      transactions: transactions.slice(0, MAX_TRANSACTIONS).map((transaction, position) => ({
-        name: formatTransactionName(position),
+      transactions: transactions.slice(0, MAX_TRANSACTIONS).map((transaction) => ({
+        name: name(transaction),
         process: transaction.process,
         invoked: transaction.invoked,
         completed: Number.isFinite(transaction.completed) ? transaction.completed : null,
@@ -148,11 +165,6 @@ function summarizeAnomaly(type: string, { picture, why: [problem = ''] = [] }: E
   if (exampleEdge) return `${headline}: ${exampleEdge.why}`;
   const { name, meaning } = ANOMALIES[type]!;
   return `${name ?? meaning}: ${clip(problem, MAX_DESCRIPTION_LENGTH)}`;
-}
-
-/** Returns the display name of the transaction at an index in an anomaly: `T1`, `T2`, and so on. */
-export function formatTransactionName(position: number): string {
-  return `T${position + 1}`;
 }
 
 function describeTransaction(transaction: CycleDiagramData['transactions'][number]): string {

@@ -1,4 +1,4 @@
-import type { AnomalyCollector } from '../anomalies/anomaly-collector.ts';
+import type { AnomalyCollector, NameTransaction } from '../anomalies/anomaly-collector.ts';
 import {
   type ListState,
   mayHaveCommitted,
@@ -69,10 +69,10 @@ function findReversals(
       if (transaction.outcome === 'fail' || before === undefined) continue;
       const position = places.get(value) ?? Infinity;
       if (position >= (places.get(before) ?? Infinity)) continue;
-      const createAnomaly = () => ({
+      const createAnomaly = (name: NameTransaction) => ({
         transactions: [transaction],
         key,
-        problem: `T1 appended ${formatTransactionValue(before)} to key ${formatTransactionValue(key)} before ${formatTransactionValue(value)}, but the longest read of that key is ${formatTransactionValue(order)}.`,
+        problem: `${name(transaction)} appended ${formatTransactionValue(before)} to key ${formatTransactionValue(key)} before ${formatTransactionValue(value)}, but the longest read of that key is ${formatTransactionValue(order)}.`,
       });
       anomalies.record('incompatible-order', createAnomaly, true);
     }
@@ -90,8 +90,11 @@ function findDuplicates(
       const { key, value } = operation;
       if (new Set(value).size === value.length) continue;
       const duplicates = [...new Set(value.filter((element, i) => value.indexOf(element) < i))];
-      const problem = `T1 read ${formatTransactionValue(value)} from key ${formatTransactionValue(key)}, which contains ${duplicates.map(formatTransactionValue).join(', ')} more than once.`;
-      anomalies.record('duplicate-elements', () => ({ transactions: [transaction], key, problem }));
+      anomalies.record('duplicate-elements', (name) => ({
+        transactions: [transaction],
+        key,
+        problem: `${name(transaction)} read ${formatTransactionValue(value)} from key ${formatTransactionValue(key)}, which contains ${duplicates.map(formatTransactionValue).join(', ')} more than once.`,
+      }));
     }
   }
 }
@@ -116,10 +119,10 @@ function findDirtyUpdates(
       }
       if (dirty) {
         const { value: dirtyValue, failed } = dirty;
-        anomalies.record('dirty-update', () => ({
-          transactions: [failed, transaction],
+        anomalies.record('dirty-update', (name) => ({
+          transactions: [transaction, failed],
           key,
-          problem: `T2 appended ${formatTransactionValue(value)} to key ${formatTransactionValue(key)} after ${formatTransactionValue(dirtyValue)}, which was appended by the failed transaction T1.`,
+          problem: `${name(transaction)} appended ${formatTransactionValue(value)} to key ${formatTransactionValue(key)} after ${formatTransactionValue(dirtyValue)}, which was appended by the failed transaction ${name(failed)}.`,
         }));
       }
       dirty = undefined;
