@@ -17,7 +17,7 @@ const MAX_ITEMS_PER_OPERATION = 10;
 export class MessageGrowthDetector implements Journal {
   readonly finding = createHintFinding(
     'growing messages',
-    'Arrays in messages between nodes keep growing.',
+    'Arrays in messages between nodes have far more items than there were client operations.',
   );
   #operationCount = 0;
   #longest = MIN_REPORTED_LENGTH;

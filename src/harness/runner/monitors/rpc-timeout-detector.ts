@@ -69,7 +69,7 @@ export class RpcTimeoutDetector {
     if (!rpc || !stats || this.#hadFault(node, since)) return;
     stats.timedOut.add(rpc);
     if (stats.example?.blockedOn !== undefined) return;
-    const blockedOn = this.#requests.findAwaitedRpc(rpc.message.dest, now)?.message.dest;
+    const blockedOn = this.#requests.findAwaitedRpc(rpc.message.dest, now);
     stats.example = { node, awaitedRpc: { ...rpc }, blockedOn };
   }
 
@@ -90,8 +90,8 @@ export class RpcTimeoutDetector {
     const isRetried = isIgnored && [...retries.values()].some(({ hasRetries }) => hasRetries);
     if (!example || !(isFrequent || isRetried)) return undefined;
     const outcome = isIgnored
-      ? 'the senders waited for replies that never arrived'
-      : `${timeoutCount} of them timed out`;
+      ? 'the senders appear to have waited for replies that never arrived'
+      : `${timeoutCount} of them appear to have timed out`;
     const problem = `Nodes sent each other ${asked} ${quote(type)} requests, and ${outcome}.`;
     const finding = new Suspicion('no answer', problem, true);
     const explanation = describeRpcWait(example, () => isIgnored, 'alive') ?? problem;

@@ -223,13 +223,13 @@ export class UnresponsiveNodeDetector implements Journal {
   #createStall(node: EndpointId, since: Nanoseconds): Stall {
     const { clock, getFaultImpact } = this.#options;
     const awaitedRpc = this.#requests.findAwaitedRpc(node, clock.now());
-    const recipientRpc =
+    const blockedOn =
       awaitedRpc && this.#requests.findAwaitedRpc(awaitedRpc.message.dest, clock.now());
     const isExplainedByFault = getFaultImpact(node, since) !== undefined;
     return {
       node,
       awaitedRpc,
-      blockedOn: recipientRpc?.message.dest,
+      blockedOn,
       since,
       isExplainedByFault,
     };
@@ -295,7 +295,10 @@ export class UnresponsiveNodeDetector implements Journal {
 
   #reportClientTimeouts(explainer: StallExplainer): Suspicion[] {
     const silent = createHintFinding('silent', 'Nodes stopped replying to clients.');
-    const unserved = createHintFinding('unserved', 'Some requests never received a reply.');
+    const unserved = createHintFinding(
+      'unserved',
+      'Some requests received no reply before the client timeout.',
+    );
     for (const [node, stats] of this.#statsByNode) {
       const silence = this.#silences.get(node);
       const isStillSilent = silence !== undefined && silence.until === undefined;
