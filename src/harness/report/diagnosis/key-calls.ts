@@ -67,7 +67,8 @@ function describeOverwrite({ call, lost, read }: UnsafeOverwrite): string {
   if (!read)
     return `${node} wrote ${quote(request.value)} to ${formatCallKey(call)} without reading the key first, which overwrote the value ${replacedValue} that ${writer} had written.`;
   const readValue = read.reply.type === 'read_ok' ? quote(read.reply.value) : 'no value';
-  return `${node} read ${readValue} from ${formatCallKey(call)} and then wrote ${quote(request.value)}, but ${writer} had changed the value to ${replacedValue} in between.`;
+  const action = readValue === replacedValue ? 'written' : 'changed the value to';
+  return `${node} read ${readValue} from ${formatCallKey(call)} and then wrote ${quote(request.value)}, but ${writer} had ${action} ${replacedValue} in between.`;
 }
 
 /** Creates a `lost update` finding from overwrites that are known to have lost data. */

@@ -183,7 +183,7 @@ class CounterKey {
         'Did the node retry after a timeout? A request that times out may still have taken effect.';
       const why =
         matchingAdds.length === 1
-          ? `${node} applied the request ${quote(body)} from ${client} twice: it set ${this.name} to ${appliedAdds.get(first)} and then added ${delta} again, which gave ${newValue}. ${retryHint}`
+          ? `${node} appears to have applied the request ${quote(body)} from ${client} twice: it set ${this.name} to ${appliedAdds.get(first)} and then added ${delta} again, which gave ${newValue}. ${retryHint}`
           : `${node} added ${delta} to ${this.name} more than ${matchingAdds.length} times, but only ${matchingAdds.length} pending requests had that delta. ${retryHint}`;
       addExplanation(finding, why);
     }

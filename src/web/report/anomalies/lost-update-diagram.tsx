@@ -33,8 +33,7 @@ export function LostUpdateDiagram({
         ))}
       </ul>
       <p class="hint">
-        Red marks the conflicting writes. No transaction saw the others' writes, so one write
-        overwrote the rest.
+        Red marks the conflicting writes. All of them are based on the same version of the key.
       </p>
     </div>
   );

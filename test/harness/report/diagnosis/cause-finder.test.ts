@@ -15,13 +15,18 @@ import { completeOptions } from '../../../../src/harness/runner/test-options.ts'
  * Finds the cause of a log anomaly. Clients send to n0 at 1 s and 3 s, receive `offsets`, and poll
  * n1 at 4 s.
  */
-function explain(offsets: number[], schedule: Fault[], list: RecordedMessage[] = []) {
+function explain(
+  offsets: number[],
+  schedule: Fault[],
+  list: RecordedMessage[] = [],
+  { outcome = 'ok' as 'ok' | 'fail', sampleInterval = 1 } = {},
+) {
   const options = { ...completeOptions({ workload: 'kafka', nodeCount: 3 }), workload: '' };
   const inEvidence = new Map(
     [1, 3, 4].map((second, event) => {
       const [invokedAt, endedAt] = [second * 1e6, second * 1e6];
       const process = second === 4 ? 1 : 0;
-      return [event, { process, text: '', invokedAt, endedAt, outcome: 'ok' as const }];
+      return [event, { process, text: '', invokedAt, endedAt, outcome }];
     }),
   );
   const rows = offsets.map((offset, event): LogDiagramRow => {
@@ -32,7 +37,7 @@ function explain(offsets: number[], schedule: Fault[], list: RecordedMessage[] =
     span: { from: 0, to: 5e6 },
     additions: [],
     operations: { list: [], total: 0, sampleInterval: 1 },
-    messages: { list, before: 0, total: list.length, sampleInterval: 1 },
+    messages: { list, before: 0, total: list.length, sampleInterval },
     calls: new CallRecorder(),
     traffic: new TrafficSummary(),
     inEvidence,
@@ -67,6 +72,9 @@ it('the cause finder suspects a partition that dropped a message to the polled n
       'n0 accepted “send 2” at 3.00 s, but a partition dropped its next message to n1. Does n0 resend lost messages?',
     ],
   });
+  // A failed send wasn't accepted, and a sample doesn't show which message was next.
+  for (const changes of [{ outcome: 'fail' as const }, { sampleInterval: 2 }])
+    expect(explain([0, 1], [{ ...partition, to: 5 }], [lost], changes)?.asks).toBeUndefined();
   // A partition that dropped no messages is not a cause.
   expect(explain([0, 1], [{ ...partition, to: 5 }])?.asks).toBeUndefined();
 });

@@ -213,7 +213,7 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
     'repeats an add after a timeout',
     'g-counter',
     counter((now, sum) => casUntilDone(now, sum, 1000)),
-    /^n\d (applied .* twice|added .* more than ).*\. Did the node retry after a timeout\?/,
+    /^n\d (appears to have applied .* twice|added .* more than ).*\. Did the node retry after a timeout\?/,
     {
       schedule: [
         { kind: 'service-slow', from: 1, to: 3, services: ['lin-kv'], delayMs: 600 } as Fault,

@@ -81,6 +81,15 @@ describe('run summary', () => {
       'Fault effects: 1 node killed.',
       'During faults, 2 of 3 operations failed or timed out, compared with 0 of 1 at other times.',
     ]);
+    const withCrash = [operation(15, 'ok'), operation(16, 'info', 'crash')];
+    const summarize = (sampleInterval: number) =>
+      summarizeRun({
+        ...run,
+        effects: [],
+        operations: { list: withCrash, total: 2, sampleInterval },
+      });
+    expect(summarize(1)).toEqual(['No operation timed out, even during faults.']);
+    expect(summarize(2)).toEqual([]);
   });
 
   it('omits faults that had no effect', () => {
