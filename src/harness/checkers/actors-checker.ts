@@ -50,7 +50,7 @@ interface AppliedEvents {
 const MAX_OVERDUE_MS = 2000;
 
 const REPLAY_ADVICE =
-  'The machine depends on data that is not persisted, such as a module variable or random bytes that an ID library caches (replace a library such as nanoid with crypto.randomUUID())';
+  'The machine probably depends on data that is not persisted, such as a module variable or random bytes that an ID library caches (replace a library such as nanoid with crypto.randomUUID())';
 
 /**
  * Checks durable actors: every acknowledged event is applied exactly once, every timer fires once
@@ -164,7 +164,7 @@ export class ActorsChecker implements Checker {
     const sends = [...this.#sent.values()];
     if (!sends[0] || !sends.every(({ completion }) => completion?.error)) return;
     const { text } = parseError(sends[0]);
-    if (text !== undefined) nothingSeen.problem = `No event was applied: ${text}.`;
+    if (text !== undefined) nothingSeen.problem = `No event was acknowledged: ${text}.`;
   }
 
   #checkTimers(entries: readonly JournalEntry[], overdueMs: number, source: AuditSource): void {
@@ -206,7 +206,7 @@ function parseSend({ asked, completion }: HistoryOperation) {
 }
 
 function parseError({ completion }: HistoryOperation) {
-  const [name, text] = (completion?.error ?? []) as string[];
+  const [name, text] = [completion?.error ?? []].flat() as string[];
   return { name, text };
 }
 

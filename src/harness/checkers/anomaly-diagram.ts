@@ -1,3 +1,5 @@
+import { formatWordList } from '../utils/format.ts';
+
 /** Time since the start of the workload. */
 type Nanoseconds = number;
 
@@ -22,6 +24,16 @@ export interface TimelineDiagramData {
   earlier: number;
   /** The possible states when the nonlinearizable operation returned. Empty for duplicate IDs. */
   states: string[];
+  /** Set if `states` is incomplete. */
+  hasMoreStates?: true;
+}
+
+/** Completes a sentence about an object with its possible states: `could only be 3 or 5`. */
+export function describeStates({
+  states,
+  hasMoreStates,
+}: Pick<TimelineDiagramData, 'states' | 'hasMoreStates'>): string {
+  return `could ${hasMoreStates ? 'be in states such as' : 'only be'} ${formatWordList(states, 'or')}`;
 }
 
 /** One operation in a timeline diagram. */

@@ -30,7 +30,7 @@ export class FinalReadTracker {
   createFailureFinding(nodes: ClientNodeNames): Suspicion {
     const finding = new Suspicion(
       'mute',
-      'Final reads failed, so their nodes were not checked.',
+      'Final reads failed, so they show nothing about their nodes.',
       true,
     );
     for (const process of this.#invoked)
@@ -40,7 +40,9 @@ export class FinalReadTracker {
     if (count === 0) finding.sentence = 'No final read succeeded';
     else if (count < (nodes.count ?? 0)) {
       finding.sentence = `Final reads succeeded on only ${formatNodeFraction(count, nodes)}`;
-    } else finding.sentence = `${finding.count} of ${this.#invoked.length} final reads failed`;
+    } else {
+      finding.sentence = `${finding.count} of ${this.#invoked.length} final reads failed`;
+    }
     return finding;
   }
 }

@@ -6,6 +6,7 @@ import {
 } from '../../../src/harness/checkers/finding.ts';
 import type { Checker } from '../../../src/harness/checkers/checker.ts';
 import { KafkaChecker } from '../../../src/harness/checkers/kafka/kafka-checker.ts';
+import { SetChecker } from '../../../src/harness/checkers/set-checker.ts';
 import { TestChecker } from '../../../src/harness/checkers/test-checker.ts';
 import { buildSequentialHistory, type Step } from '../../support/histories/sequential-history.ts';
 import { parseExact } from '../../../src/node/wire/exact-json.ts';
@@ -401,7 +402,7 @@ describe('TestChecker', () => {
 
   it.each([
     [0, /^The nodes sent no messages to each other/],
-    [7, /^No node sent a message across a partition while it was active/],
+    [7, /^No partition dropped a message/],
   ])('explains an ineffective partition when nodes exchanged %i messages', (sent, why) => {
     const counts = (count: number) => ({ 'msg-count': count, 'msgs-per-op': count });
     const net = { clients: counts(2), servers: counts(sent + 5), services: counts(5) };
@@ -539,4 +540,50 @@ it('a transaction has the same name in every finding, and no other transaction h
     'T3 (client 0, events 0',
   ]);
   expect(lines).toContain('T2 read 1 from key 1, which was written by the failed transaction T3.');
+});
+
+/** Checks a set on three nodes, each of which serves the process with its number. */
+function checkSet(steps: Step[]) {
+  const nodes = { nameOf: (process: number) => `n${process % 3}`, count: 3 };
+  const checker = new TestChecker(new SetChecker('add'), undefined, nodes);
+  for (const event of buildSequentialHistory(steps)) checker.add(event);
+  return checker.conclude();
+}
+const finalRead = (process: number, values: number[]) => read(values, { ...final, process });
+
+it('the set checker does not say that a value reached all nodes if a final read lacks it', () => {
+  const reads = [finalRead(3, [1]), finalRead(1, [1]), finalRead(2, [1, 2])];
+  expect(checkSet([add(1), ['add', 2, 'info'], ...reads]).success).toBe(
+    'The only value reached all 3 nodes; 1 unacknowledged value did not',
+  );
+});
+
+it('the set checker does not say that a value is on all nodes if a node was not read', () => {
+  const { summary } = checkSet([add(1), add(2), finalRead(0, [1, 2]), finalRead(1, [1])]);
+  expect(summary?.[0]?.[1]).toMatch(/^2 added: 1 in all final reads, 1 missing on some/);
+});
+
+it('the actors checker quotes no error text if every send timed out', () => {
+  const steps: Step[] = [['send', ['a', 1], 'info', ['a', 1], 'net-timeout']];
+  const { findings } = checkWorkloadHistory('actors', buildSequentialHistory(steps));
+  expect(findings[0]?.problem).toMatch(/^No actor could be checked/);
+});
+
+it('the linearizability checker does not call a truncated list of states complete', () => {
+  const writes = Array.from({ length: 22 }, (_, value): Step => ['write', [0, value], 'info']);
+  const { findings } = checkWorkloadHistory(
+    'lin-kv',
+    buildSequentialHistory([...writes, readKey(0, 99)]),
+  );
+  expect(findings[0]?.sentence).toMatch(/the register could be in states such as/);
+  expect(findings[0]?.evidence[0]?.why?.join()).not.toMatch(/only be/);
+});
+
+it('the counter checker states no expected sum if it cannot compute one', () => {
+  const adds = Array.from({ length: 18 }, (_, power): Step => ['add', 3 ** (power + 1), 'info']);
+  const { summary } = checkWorkloadHistory(
+    'g-counter',
+    buildSequentialHistory([...adds, read(3, final)]),
+  );
+  expect(summary).toEqual([['sum', 'unknown; final reads: 3']]);
 });

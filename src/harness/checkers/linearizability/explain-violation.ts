@@ -1,4 +1,4 @@
-import { formatWordList } from '../../utils/format.ts';
+import { describeStates } from '../anomaly-diagram.ts';
 import { SearchLimitError } from './search-limits.ts';
 import { type Model, type TimedOperation, REFUSED } from './model.ts';
 import { describeState } from './model-values.ts';
@@ -27,6 +27,8 @@ export interface LinearizabilityViolation {
   order: { operation: OperationIndex; state: string }[];
   /** The states that the object could have been in when `misfit` returned, up to `MAX_STATES`. */
   states: string[];
+  /** Set if the object may have had further states. */
+  hasMoreStates?: true;
   /**
    * The length of the longest prefix of `order` after which the model would accept `misfit`. Absent
    * if there is none.
@@ -79,7 +81,7 @@ export function explainViolation(
       operation: inAll(index),
       state: describeState(model, states[place]),
     })),
-    states: findPossibleStates(search, stuck),
+    ...findPossibleStates(search, stuck),
     ...(fitsAfter !== undefined && { fitsAfter }),
   };
   const next = fitsAfter === undefined ? undefined : order[fitsAfter];
@@ -105,21 +107,26 @@ function findLongestOrder(stuck: readonly PartialLinearization[]): OperationInde
 function findPossibleStates(
   search: LinearizationSearch,
   stuck: readonly PartialLinearization[],
-): string[] {
+): Pick<LinearizabilityViolation, 'states' | 'hasMoreStates'> {
   const { transitions } = search;
+  let isComplete = false;
   const states = new Set<number>(stuck.map(({ state }) => state));
   try {
     for (const configuration of stuck) {
       for (const { state } of search.expandBeforeReturn(configuration)) states.add(state);
-      if (states.size >= MAX_STATES) break;
+      if (states.size > MAX_STATES) break;
     }
+    isComplete = states.size <= MAX_STATES;
   } catch (error) {
     // If a limit was reached, use the states found so far.
     if (!(error instanceof SearchLimitError)) throw error;
   }
-  return [...states]
-    .slice(0, MAX_STATES)
-    .map((state) => describeState(transitions.model, transitions.getState(state)));
+  return {
+    states: [...states]
+      .slice(0, MAX_STATES)
+      .map((state) => describeState(transitions.model, transitions.getState(state))),
+    ...(!isComplete && { hasMoreStates: true }),
+  };
 }
 
 function findLastValidPosition(
@@ -151,10 +158,10 @@ function describeViolation(
     const place = label ?? `operation ${inAll(index)}`;
     return `${model.describe(input, output)} (${place}, client ${process})`;
   };
-  const { states, pending, order } = explanation;
+  const { hasMoreStates, pending, order } = explanation;
   const sentences = [
     `${name(misfit)} cannot be linearized.`,
-    `When it returned, the ${model.name} could only be ${formatWordList(states, 'or')}${describePending(pending.length)}.`,
+    `When it returned, the ${model.name} ${describeStates(explanation)}${hasMoreStates ? '' : describePending(pending.length)}.`,
   ];
   if (explanation.fitsAfter === undefined) {
     sentences.push(

@@ -1,8 +1,8 @@
-import { formatCountedNoun, formatWordList } from '../../utils/format.ts';
+import { formatCountedNoun } from '../../utils/format.ts';
 import { Suspicion, type Validity } from '../finding.ts';
 import type { HistoryOperation } from '../../history/operation-tracker.ts';
 import type { Checker, CheckResult } from '../checker.ts';
-import type { TimelineDiagramData } from '../anomaly-diagram.ts';
+import { describeStates, type TimelineDiagramData } from '../anomaly-diagram.ts';
 import { checkLinearizability, type PartitionVerdict } from './check-linearizability.ts';
 import type { Model, TimedOperation } from './model.ts';
 import { type ModelCall, buildViolationTimeline } from './timeline-diagram.ts';
@@ -180,12 +180,9 @@ function buildFindings(
  * Summarizes a violation: `"read → 3" is not linearizable: when it returned, the register could
  * only be 5`.
  */
-function summarizeViolation(
-  { operations, states }: TimelineDiagramData,
-  name: string,
-): string | undefined {
-  const misfit = operations.find(({ role }) => role === 'misfit');
-  const reason = `when it returned, the ${name} could only be ${formatWordList(states, 'or')}`;
+function summarizeViolation(picture: TimelineDiagramData, name: string): string | undefined {
+  const misfit = picture.operations.find(({ role }) => role === 'misfit');
+  const reason = `when it returned, the ${name} ${describeStates(picture)}`;
   return misfit && `"${misfit.text}" is not linearizable: ${reason}`;
 }
 

@@ -30,7 +30,7 @@ export function buildViolationTimeline(
   calls: readonly ModelCall[],
   model: Model,
 ): TimelineDiagramData {
-  const { misfit, prefix, pending, order, states } = explanation;
+  const { misfit, prefix, pending, order, states, hasMoreStates } = explanation;
   const decisive = new Set([
     ...findConflictingOperations(explanation, calls),
     ...findStateProducers(explanation, calls, model),
@@ -63,6 +63,7 @@ export function buildViolationTimeline(
     }),
     earlier: prefix.length - shown.length,
     states,
+    ...(hasMoreStates && { hasMoreStates }),
   };
 }
 

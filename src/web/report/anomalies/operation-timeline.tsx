@@ -1,7 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type {
-  TimelineBar,
-  TimelineDiagramData,
+import {
+  describeStates,
+  type TimelineBar,
+  type TimelineDiagramData,
 } from '../../../harness/checkers/anomaly-diagram.ts';
 import { formatTimeInSeconds } from '../../shared/format.ts';
 import { padTimeRange, clampTimeRange } from '../../shared/time-range.ts';
@@ -149,7 +150,8 @@ function renderBar(
 }
 
 /** Lists the longest linearization found, followed by the operation that can't extend it. */
-function Linearization({ picture: { operations, states } }: { picture: TimelineDiagramData }) {
+function Linearization({ picture }: { picture: TimelineDiagramData }) {
+  const { operations } = picture;
   const ordered = operations
     .filter(({ place }) => place !== undefined)
     .toSorted((a, b) => (a.place as number) - (b.place as number));
@@ -162,7 +164,7 @@ function Linearization({ picture: { operations, states } }: { picture: TimelineD
         </li>
       ))}
       <li class="misfit">
-        {nonLinearizable?.text} <small>but the value can only be {states.join(' or ')}</small>
+        {nonLinearizable?.text} <small>but the value {describeStates(picture)}</small>
       </li>
     </ol>
   );

@@ -104,7 +104,7 @@ export const ANOMALIES: Record<string, AnomalyType> = {
   },
   'duplicate-elements': {
     rulesOut: ['read-uncommitted'],
-    meaning: 'A read contains duplicates of an element that was appended only once',
+    meaning: 'A read contains duplicates of an element that was appended at most once',
   },
   'incompatible-order': {
     rulesOut: ['read-committed'],

@@ -57,7 +57,7 @@ export function findUnseenWrites<R>(
   }
   const unseen = new Suspicion(
     'unseen-writes',
-    "Clients never saw other clients' writes, despite many reads of the same keys.",
+    'Some clients never saw the writes of some other clients, despite many reads of the same keys.',
     true,
   );
   for (const [group, count] of missedReads) {
