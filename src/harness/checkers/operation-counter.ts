@@ -1,6 +1,6 @@
 import { clip } from '../../node/wire/quote.ts';
 import { getOrAdd } from '../utils/get-or-add.ts';
-import { Suspicion, mergeValidity } from './finding.ts';
+import { type Rules, Suspicion, type Validity, mergeValidity } from './finding.ts';
 import type { HistoryOperation } from '../history/operation-tracker.ts';
 import type { OutcomeCounts, Results } from './checker.ts';
 
@@ -38,9 +38,10 @@ export class OperationCounter {
   }
 
   end({ f, outcome, completion }: HistoryOperation): void {
+    if (outcome === 'open') return;
     const createOutcomes = () => ({ ok: 0, fail: 0, info: 0, reasons: new Map() });
     const outcomes = getOrAdd(this.#outcomesByType, f, createOutcomes);
-    outcomes[outcome as 'ok']++;
+    outcomes[outcome]++;
     if (outcome === 'ok') return;
     const error = completion?.error;
     const [reason = 'no reason given', text] = [error].flat();
@@ -70,13 +71,12 @@ export class OperationCounter {
     // 0.9.
     const isAvailable = Math.fround(fraction) >= minFraction;
     const meetsExactGoal = fraction >= minFraction;
-    const unavailable = new Suspicion(
+    const unavailable = createFinding(
       'unavailable',
       meetsExactGoal
         ? 'The availability goal was met exactly, but Maelstrom rounds the fraction of successful operations down.'
         : 'Too few operations succeeded to meet the availability goal.',
-      false,
-      meetsExactGoal,
+      { maelstrom: false, strict: meetsExactGoal },
     );
     if (!isAvailable) {
       const failed = (this.#invokedCount - total.ok).toLocaleString('en-US');
@@ -111,8 +111,10 @@ export class OperationCounter {
 function checkAnySuccess(f: string, { ok, reasons }: Outcomes, hasFaults: boolean): Suspicion[] {
   if (ok > 0 || f === EXEMPT_OPERATION) return [];
   const isServed = [...reasons.keys()].some((reason) => EXPECTED_ERRORS.has(reason));
-  const strict = isServed || (hasFaults && 'unknown');
-  const finding = new Suspicion('no success', `No ${f} operation succeeded.`, false, strict);
+  const finding = createFinding('no success', `No ${f} operation succeeded.`, {
+    maelstrom: false,
+    strict: isServed || (hasFaults && 'unknown'),
+  });
   for (const [reason, { times, text }] of reasons) {
     const name = reason === 'net-timeout' ? 'a timeout' : reason;
     const detail =
@@ -121,6 +123,10 @@ function checkAnySuccess(f: string, { ok, reasons }: Outcomes, hasFaults: boolea
     finding.add({ why: [why] }, `${finding.problem} ${why}`);
   }
   return [finding];
+}
+
+function createFinding(type: string, problem: string, verdicts: Record<Rules, Validity>) {
+  return new Suspicion(type, problem, verdicts.maelstrom, verdicts.strict);
 }
 
 function toCounts({ ok, fail, info }: Pick<Outcomes, 'ok' | 'fail' | 'info'>): OutcomeCounts {
