@@ -24,14 +24,14 @@ interface Assessment {
 
 /** Decides whether a challenge passed, based on its tests' verdicts and its performance targets. */
 export function assessChallenge(
-  { bounds = [] }: Pick<Challenge, 'bounds'>,
+  { bounds: targets = [] }: Pick<Challenge, 'bounds'>,
   tests: readonly ChallengeTest[],
 ): Assessment {
   const verdicts = tests.flatMap(({ verdict }) =>
     verdict.reason === null ? [] : [formatVerdict(verdict)],
   );
   const targetResults = tests.flatMap(({ results }) =>
-    bounds.map((bound) => checkTarget(bound, results)),
+    targets.map((target) => checkTarget(target, results)),
   );
   const findings = tests.flatMap(({ results }) => results.findings);
   const disconnections = findings
@@ -44,7 +44,7 @@ export function assessChallenge(
     ...verdicts,
     ...disconnections,
     ...(verdicts.length > 0 ? [] : stallReasons), // The verdict's reason already explains the failure.
-    ...targetResults.flatMap((figure) => figure.missed ?? []),
+    ...targetResults.flatMap((result) => result.missed ?? []),
   ].map(toPrintableText);
   const passed = tests.length > 0 && missed.length === 0;
   const strictFailure = findings.find(
@@ -53,7 +53,7 @@ export function assessChallenge(
   return {
     passed,
     reached: [
-      ...targetResults.flatMap((figure) => figure.reached ?? []),
+      ...targetResults.flatMap((result) => result.reached ?? []),
       ...(passed && strictFailure
         ? [
             `Warning: the challenge passed, but --strict would fail on this finding: ${toPrintableText(strictFailure.problem)}`,
@@ -94,19 +94,19 @@ function formatVerdict({ 'valid?': valid, reason }: Verdict): string {
 
 /** Compares a metric with its target, and describes the result as either met or missed. */
 function checkTarget(
-  bound: PerformanceTarget,
+  target: PerformanceTarget,
   results: Results,
 ): { reached?: string; missed?: string } {
-  const { metric, unit, below } = bound;
-  const value = bound.measure(results);
-  const limit = `target: below ${formatAmount(below, unit)}`;
-  if (value === undefined) return { missed: `${metric}: not measured (${limit})` };
+  const { metric, unit, below } = target;
+  const value = target.measure(results);
+  const targetText = `target: below ${formatAmount(below, unit)}`;
+  if (value === undefined) return { missed: `${metric}: not measured (${targetText})` };
   const measurement = `${metric}: ${formatAmount(value, unit)}`;
-  if (value < below) return { reached: `${measurement} (${limit})` };
+  if (value < below) return { reached: `${measurement} (${targetText})` };
   const excess = value - below;
   const text =
     excess === 0 ? 'exactly at the limit' : `${formatAmount(excess, unit)} over the limit`;
-  return { missed: `${measurement}, ${text} (${limit})` };
+  return { missed: `${measurement}, ${text} (${targetText})` };
 }
 
 /** Formats a value with at most two decimal places and an optional unit. */
