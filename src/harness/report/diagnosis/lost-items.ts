@@ -1,5 +1,6 @@
 import { jsonKey } from '../../../node/wire/canonical-json.ts';
 import { type Finding, addExplanation } from '../../checkers/finding.ts';
+import { getSentPosition } from '../../workloads/builtin/kafka.ts';
 import type { CallRecorder, ServedRequest, ServiceCall } from '../recording/call-recorder.ts';
 import {
   groupCallsByKey,
@@ -73,7 +74,7 @@ function findOriginatingRequest({ request: { type, from, to }, pendingRequests }
   const added = new Set(listItems(to).filter((item) => !before.has(item)));
   const [match, ...others] = pendingRequests.filter(({ body, reply }) => {
     const { type: _, msg_id: _n, ...fields } = body;
-    const requestValues = [...Object.values(fields), reply?.offset];
+    const requestValues = [...Object.values(fields), getSentPosition(body, reply)?.offset];
     return requestValues.some((field) => listItems(field).some((item) => added.has(item)));
   });
   return others.length === 0 ? match : undefined;
@@ -103,9 +104,12 @@ function hasLostData({ call, lost, read }: UnsafeOverwrite): boolean {
 /** Returns whether two sends to one log, one pending during each call, both received the offset. */
 function isAssignedTwice(offset: unknown, call: ServiceCall, otherCall: ServiceCall): boolean {
   const getSends = ({ pendingRequests }: ServiceCall) =>
-    pendingRequests.filter(({ reply }) => reply?.type === 'send_ok' && reply.offset === offset);
+    pendingRequests.flatMap((request) => {
+      const position = getSentPosition(request.body, request.reply);
+      return position && position.offset === offset ? { request, log: position.log } : [];
+    });
   return getSends(call).some((send) =>
-    getSends(otherCall).some((other) => other !== send && other.body.key === send.body.key),
+    getSends(otherCall).some((other) => other.request !== send.request && other.log === send.log),
   );
 }
 

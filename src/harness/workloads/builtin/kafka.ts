@@ -1,4 +1,5 @@
 import { Type } from 'typebox';
+import type { Body } from '../../../node/wire/message.ts';
 import { recordOf, replyOf } from '../../../node/wire/schemas.ts';
 import { KafkaChecker } from '../../checkers/kafka/kafka-checker.ts';
 import { AnyInteger } from '../../history/any-integer.ts';
@@ -45,3 +46,11 @@ export const kafkaWorkload: Workload = {
   createSource: (context) => new KafkaSource(context),
   createChecker: () => new KafkaChecker(),
 };
+
+/** Returns the position that a reply gives the message of a `send`, or `undefined` for any other reply. */
+export function getSentPosition(
+  request: Body,
+  reply: Body | undefined,
+): { log: unknown; offset: unknown } | undefined {
+  return reply?.type === 'send_ok' ? { log: request.key, offset: reply.offset } : undefined;
+}
