@@ -65,6 +65,12 @@ function describeAction({ effects, nodes }: Frame, step: ScenarioStep): string {
       effect.type === type ? (effect as { message: StepperMessage }).message : [],
     );
   const lost = describeDeliveries(getMessages('lost'), 'does not receive', 'are lost');
+  const moreNodes = (step.moreNodes ?? []).filter(
+    (id) => !effects.some((effect) => effect.type === 'ignored' && effect.node === id),
+  );
+  const hasMore = moreNodes.length > 0;
+  const listNodes = (first = '') => formatWordList([first, ...moreNodes]);
+  const choose = (singular: string, plural: string) => (hasMore ? plural : singular);
   switch (step.verb) {
     case 'start':
       return `The cluster starts with ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
@@ -82,27 +88,34 @@ function describeAction({ effects, nodes }: Frame, step: ScenarioStep): string {
         ? `The network duplicates traffic from ${step.link.src} to ${step.link.dest}`
         : 'The network duplicates all messages in flight';
     case 'fire':
-      return `A timer fires on ${step.node}`;
-    case 'pass':
-      if (nodes.some(({ id, isRunning }) => id === step.node && !isRunning && effects.length === 0))
+      return `A timer fires on ${listNodes(step.node)}`;
+    case 'pass': {
+      const isDown = nodes.some(({ id, isRunning }) => id === step.node && !isRunning);
+      if (isDown && !hasMore && effects.length === 0)
         return `${step.node} stays down for ${step.ms} ms`;
-      return `${step.ms} ms pass${step.node ? ` on ${step.node}` : ''}`;
+      return `${step.ms} ms pass${step.node ? ` on ${listNodes(step.node)}` : ''}`;
+    }
     case 'cut':
+      if (hasMore) return `The links from ${step.node} to ${listNodes(step.other)} are cut`;
       return step.other
         ? `The link between ${step.node} and ${step.other} is cut`
         : `${step.node} is partitioned from the other nodes`;
     case 'heal': {
+      if (hasMore) return `${step.node} is reconnected to ${listNodes(step.other)}`;
       const healed = [step.node ?? [], step.other ?? []].flat();
       return healed.length > 0
         ? `${healed.join(' and ')} ${healed.length === 1 ? 'is' : 'are'} reconnected`
         : 'All partitions are healed';
     }
     case 'kill':
-      return `${step.node} is killed${step.isForever ? ' permanently' : ''}`;
-    case 'restart':
-      return `${step.node} restarts${step.isEmpty ? ' with an empty disk' : ''}${step.isInitOnly ? ' and receives only “init”' : ''}`;
+      return `${listNodes(step.node)} ${choose('is', 'are')} killed${step.isForever ? ' permanently' : ''}`;
+    case 'restart': {
+      const disk = step.isEmpty ? choose(' with an empty disk', ' with empty disks') : '';
+      const init = step.isInitOnly ? ` and ${choose('receives', 'receive')} only “init”` : '';
+      return `${listNodes(step.node)} ${choose('restarts', 'restart')}${disk}${init}`;
+    }
     case 'setup':
-      return `${step.node} receives the workload's setup request`;
+      return `${listNodes(step.node)} ${choose('receives', 'receive')} the workload's setup request`;
   }
 }
 

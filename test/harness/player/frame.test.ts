@@ -40,6 +40,16 @@ describe('playback frames', () => {
     expect(describeStep(now, before)).toContain('n0 learns 7');
   });
 
+  it('name the nodes that a step applied to, and warn about the rest', async () => {
+    const playback = new Playback(createScenarioTarget(gossip, 'broadcast'));
+    const frames = await playback.getFrames(['start 3 line x', 'kill n2', 'kill n0 n1 n2']);
+    expect(describeStep(frames[2]!, frames[1])).toBe('n0 and n1 are killed.');
+    expect(frames[2]!.warnings).toEqual([
+      'The step "start 3 line x" ignores "x".',
+      'The step "kill n0 n1 n2" ignores n2. Node n2 is not running. Restart it first: restart n2',
+    ]);
+  });
+
   it('show writes and compare-and-set operations in the log', async () => {
     const playback = new Playback(createScenarioTarget(linKv, 'lin-kv'));
     const choices = ['start 1', 'pass 1000', 'ask n0 write 0 1', 'ask n0 cas 0 1 2', 'pass 100'];

@@ -68,6 +68,55 @@ describe('Stepper', () => {
     expect(first.waiting).toHaveLength(4);
   });
 
+  const describeState = (steps: string) => {
+    const warnings: string[] = [];
+    const stepper = new Stepper({ ...target, warn: (text) => warnings.push(text) }, [
+      ...gossipInFlight,
+      ...steps.split('; '),
+    ]);
+    const { fingerprint, waiting, cut, gone, nodes } = stepper;
+    const clocks = nodes.map(({ now }) => now);
+    return { fingerprint, waiting, cut, gone, clocks, warnings };
+  };
+
+  it.each([
+    ['kill n1 n0', 'kill n1; kill n0'],
+    ['kill n1 forever n2 n1', 'kill n1 forever; kill n2 forever'],
+    ['kill n1 n0; restart n0 n1', 'kill n1; kill n0; restart n0; restart n1'],
+    [
+      'kill n0 n1; restart n0 n1 init-only; setup n1 n0',
+      'kill n0; kill n1; restart n0 init-only; restart n1 init-only; setup n1; setup n0',
+    ],
+    ['deliver; fire n0 n1', 'deliver; fire n0; fire n1'],
+    ['pass n0 n2 150', 'pass n0 150; pass n2 150'],
+    ['cut n1 n0 n2', 'cut n1 n0; cut n1 n2'],
+    ['cut n0; cut n1; heal n1 n0 n2', 'cut n0 n2'],
+    ['Kill N1 FOREVER', 'kill n1 forever'],
+    ['kill n1; restart n1 Init-Only; setup n1', 'kill n1; restart n1 init-only; setup n1'],
+    ['DELIVER N0 N1', 'deliver n0 n1'],
+    ['Ask N2 Broadcast 8', 'ask n2 broadcast 8'],
+    ['cut  n0\tn1', 'cut n0 n1'],
+  ])('treats "%s" like "%s"', (steps, equivalent) => {
+    expect(describeState(steps)).toEqual({ ...describeState(equivalent), warnings: [] });
+  });
+
+  it.each([
+    ['kill n1 Permanently', 'kill n1', '"Permanently".'],
+    ['kill n1 and n0', 'kill n1; kill n0', '"and".'],
+    ['kill n1 n7', 'kill n1', 'n7. Unknown node "n7". Example: kill n0'],
+    ['cut n0 n1 for good', 'cut n0 n1', '"for good".'],
+    ['drop n0 n1 n2', 'drop n0 n1', '"n2".'],
+    ['deliver n0 n1 1 2', 'deliver n0 n1 1', '"2".'],
+    ['deliver round twice', 'deliver round', '"twice".'],
+    ['fire n0 1 now', 'fire n0 1', '"now".'],
+    ['pass n0 50 100', 'pass n0 100', '"50".'],
+  ])('warns that "%s" only means "%s"', (step, equivalent, ignored) => {
+    expect(describeState(step)).toEqual({
+      ...describeState(equivalent),
+      warnings: [`The step "${step}" ignores ${ignored}`],
+    });
+  });
+
   it('records client operations as a history', () => {
     const stepper = new Stepper(target, [...gossipInFlight, 'ask n0 read']);
     expect(stepper.clients.history).toMatchObject([
