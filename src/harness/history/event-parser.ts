@@ -47,6 +47,9 @@ const eventSchema = Schema.Compile(
   }),
 );
 
+/** Jepsen writes -1 for an index or time that an operation doesn't have. */
+const isMissing = (position: unknown) => (position ?? -1) === -1;
+
 /**
  * Creates a parser for the JSON or EDN events of a saved history. The parser fills in the fields
  * that some published Jepsen and Elle histories omit, so it must receive events in order.
@@ -81,8 +84,8 @@ export function createEventParser({
   return (text) => {
     const event = (isEdn(text) ? parseEdn(text) : parseExact(text)) as HistoryEvent;
     if (typeof event === 'object' && event !== null) {
-      event.index ??= nextIndex;
-      event.time ??= event.index;
+      if (isMissing(event.index)) event.index = nextIndex;
+      if (isMissing(event.time)) event.time = event.index;
       event.process ??= 0;
       if (onlyOperation !== undefined) event.f ??= onlyOperation;
       nextIndex = event.index + 1;

@@ -83,6 +83,42 @@ it.each([
   expect(checkText('lin-kv', contents)).toBe('unknown');
 });
 
+it.each([
+  ['time', /:time \d+, /g, ':time -1, '],
+  ['index and time', /:index \d+, :time \d+, /g, ':index -1, :time -1, '],
+])("Jepsen's -1 means that an event has no %s", (_, fields, missing) => {
+  const file = join(folder, 'exported.edn');
+  const check = (replacement: string) => {
+    writeFileSync(file, history.replace('[]', '[1]').replaceAll(fields, replacement));
+    return checkHistory(file, findWorkload('g-set'), {});
+  };
+  const results = check(missing);
+  expect(results).toEqual(check(''));
+  expect(results['valid?']).toBe(true);
+  expect(results.summary?.join()).not.toContain(' ms');
+});
+
+const jsonLines = buildSequentialHistory([
+  ['write', [0, 1], 'ok'],
+  ['read', [0, null], 'ok', [0, 2]],
+]).map((event) => JSON.stringify(event));
+
+it.each(['\r', '\r\n', '\r\r\n'])('the lines of a history can end with %j', (end) => {
+  expect(checkText('lin-kv', jsonLines.join(end) + end)).toBe(false);
+});
+
+it('an error names the line in a file with CR and CRLF line ends', () => {
+  // The CRLF spans the first two chunks of the file.
+  const start = `${jsonLines[0]}\r${jsonLines[1]}`.padEnd(2 ** 16 - 1);
+  expect(() => checkText('lin-kv', `${start}\r\n{}`)).toThrow('line 3:');
+  expect(() => checkText('g-set', `${history.replaceAll('\n', '\r')}\r{}`)).toThrow('line 5:');
+});
+
+it('a CR is white space in a file with LF line ends', () => {
+  const [first, ...rest] = jsonLines;
+  expect(checkText('lin-kv', `${first}\n${rest.join('\n').replaceAll(',', ',\r')}`)).toBe(false);
+});
+
 it('a pipe is rejected as a history', () => {
   const pipe = join(folder, 'pipe');
   execFileSync('mkfifo', [pipe]);
