@@ -102,7 +102,8 @@ export interface Results {
   slowest?: WorstLatency;
   /** Message counts. Absent if the results come from checking a history file. */
   net?: {
-    servers: MessageCounts;
+    /** The byte counts are absent in results saved by earlier versions. */
+    servers: MessageCounts & Partial<ByteCounts>;
     clients: MessageCounts;
     /** Messages between nodes and services. These are also included in `servers`. */
     services?: Pick<MessageCounts, 'msg-count'>;
@@ -118,6 +119,13 @@ export interface Results {
 interface MessageCounts {
   'msg-count': number;
   'msgs-per-op': number;
+}
+
+/** The size of message bodies as compact JSON, in UTF-8 bytes. */
+export interface ByteCounts {
+  bytes: number;
+  /** The messages of each type. */
+  'by-type': Record<string, { 'msg-count': number; bytes: number }>;
 }
 
 /** The overall verdict of a test, with a short reason. */

@@ -1,16 +1,18 @@
 import type { EndpointId } from '../../node/wire/message.ts';
+import { ByteCounter } from '../cluster/network/byte-counter.ts';
 import { isClient, type Journal, type NetworkMessage } from '../cluster/network/network.ts';
 import { isService } from '../cluster/services/services.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import type { Results } from '../checkers/checker.ts';
 import { getOwn } from '../../node/wire/get-own.ts';
 
-/** Counts network messages, client operations, and client requests that timed out. */
+/** Counts network messages and their bytes, client operations, and client requests that timed out. */
 export class MessageCounter implements Journal {
   /** The number of timed-out requests, by node and request type. */
   readonly unanswered: Record<EndpointId, Record<string, number>> = {};
   readonly #getNode: (process: number) => EndpointId;
   readonly #sent = { clients: 0, servers: 0 };
+  readonly #serverBytes = new ByteCounter();
   #serviceMessageCount = 0;
   #operations = 0;
 
@@ -20,7 +22,9 @@ export class MessageCounter implements Journal {
   }
 
   sent(message: NetworkMessage): void {
-    this.#sent[classifyMessage(message)]++;
+    const group = classifyMessage(message);
+    this.#sent[group]++;
+    if (group === 'servers') this.#serverBytes.add(message.body);
     if (isService(message.src) || isService(message.dest)) this.#serviceMessageCount++;
   }
 
@@ -45,7 +49,7 @@ export class MessageCounter implements Journal {
     });
     return {
       clients: counts(this.#sent.clients),
-      servers: counts(this.#sent.servers),
+      servers: { ...counts(this.#sent.servers), ...this.#serverBytes.result() },
       ...(this.#serviceMessageCount > 0 && {
         services: { 'msg-count': this.#serviceMessageCount },
       }),

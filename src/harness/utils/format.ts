@@ -5,6 +5,13 @@ export function formatCountedNoun(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
+/** Formats a size in decimal units, with at most three significant digits: `85 B`, `12.3 kB`. */
+export function formatBytes(bytes: number): string {
+  const rounded = Number(bytes.toPrecision(3));
+  const power = [1e3, 1e6, 1e9].filter((limit) => rounded >= limit).length;
+  return `${Number((rounded / 1000 ** power).toFixed(2))} ${['B', 'kB', 'MB', 'GB'][power]}`;
+}
+
 /** Joins items for use in a sentence: `n0, n1 and n2`. */
 export function formatWordList(
   items: readonly string[],

@@ -119,6 +119,8 @@ describeInChromium('the report in Chromium', () => {
     await page.locator('.verdict').waitFor();
     expect(await page.locator('.verdict').textContent()).toMatch(/Valid|Invalid/);
     expect(await page.locator('.summary').first().textContent()).toMatch(/operations\d+ total/);
+    const traffic = page.getByRole('table', { name: 'Bytes by message type' });
+    expect(await traffic.getByRole('row').nth(1).innerText()).toMatch(/\d+ B\s+[\d.]+ kB/);
     expect(await page.locator('.fault').allTextContents()).toEqual([
       'n0 cannot receive from n1 n2',
       'n2',
