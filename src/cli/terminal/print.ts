@@ -16,6 +16,15 @@ export function printRows(rows: readonly Row[]): void {
   print(formatSummaryRows(rows, stdoutScreen));
 }
 
+/** Prints rows of a name and figures, with the figures aligned on the right. */
+export function printTable(rows: readonly (readonly string[])[]): void {
+  const pad = (cell: string, column: number) => {
+    const width = Math.max(...rows.map((row) => row[column]?.length ?? 0));
+    return column === 0 ? cell.padEnd(width) : cell.padStart(width);
+  };
+  for (const row of rows) print(row.map(pad).join('   '));
+}
+
 /** Prints a verdict with its subject and details. */
 export function printOutcome(valid: Validity, subject: string, rows: readonly Row[]): void {
   print(`${formatVerdictHeadline(valid, subject, stdoutScreen)}\n`);

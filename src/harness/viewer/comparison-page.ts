@@ -50,7 +50,7 @@ function pickBaselineRun(
 }
 
 /**
- * Renders the page that shows where two runs diverge. Returns `undefined` if the run does not exist
+ * Renders the page that compares two runs. Returns `undefined` if the run does not exist
  * or has no matching comparable run.
  */
 export function renderRunComparison(

@@ -194,6 +194,7 @@ export function createPageScenarios(cli: ReturnType<typeof createCliRunner>): Pa
         await page
           .getByText(/Then n\d sends .*gossip.* to n\d in both runs, but the contents differ/)
           .waitFor();
+        await page.getByRole('row', { name: /^bytes per operation [\d.]+ k?B/ }).waitFor();
         await page.locator('canvas').nth(3).waitFor();
         yield;
       },

@@ -2,12 +2,14 @@ import type { FaultBand, Microseconds, RecordedMessage, RunInfo } from '../repor
 
 /** The data for the page that compares two runs. It is embedded in the page, like report data. */
 export interface Comparison {
-  /** Sentences that describe where and how the runs diverge. */
+  /** The verdict and the costs of each run, formatted with their units. */
+  figures: [name: string, first: string, second: string][];
+  /** Sentences that describe where and how the runs diverge, or why that is unknown. */
   summaryLines: string[];
   /** The options that differ, with the value in each run. */
   options: [name: string, first: string, second: string][];
   runs: [ComparedRun, ComparedRun];
-  /** The time of the first event that differs. Omitted if the runs are identical. */
+  /** The time of the first event that differs. Omitted if no such event was found. */
   divergedAt?: Microseconds;
   /** Other runs that the second run can be compared with. */
   others: { title: string; address: string; isChosen: boolean }[];

@@ -18,9 +18,6 @@ export function describeDivergence(
   lastCommonMessage: JournalEvent | undefined,
   isInOther: readonly boolean[] = [],
 ): string[] {
-  const differing = options.map(
-    ([name, valueInA, valueInB]) => `${name} (${valueInA} in A, ${valueInB} in B)`,
-  );
   return [
     describeNextEvents(next, isInOther),
     ...(lastCommonMessage
@@ -28,10 +25,18 @@ export function describeDivergence(
           `In both runs, the last message that ${lastCommonMessage.dest} received before the divergence was ${lastCommonMessage.name} from ${lastCommonMessage.src} at ${formatReportTime(lastCommonMessage.at)}.`,
         ]
       : []),
-    ...(differing.length > 0
-      ? [`The runs used different options: ${formatWordList(differing)}.`]
-      : []),
+    ...describeOptionChanges(options),
   ];
+}
+
+/** Returns a sentence that lists the options that differ, if any do. */
+export function describeOptionChanges(options: Comparison['options']): string[] {
+  const differing = options.map(
+    ([name, valueInA, valueInB]) => `${name} (${valueInA} in A, ${valueInB} in B)`,
+  );
+  return differing.length > 0
+    ? [`The runs used different options: ${formatWordList(differing)}.`]
+    : [];
 }
 
 function describeNextEvents([a, b]: NextEvents, isInOther: readonly boolean[]): string {

@@ -10,6 +10,7 @@ import { MessageSummary } from '../../shared/space-time/message-summary.tsx';
 import { isClientName } from '../../shared/space-time/message-table.ts';
 import { SpaceTimeDiagram } from '../../shared/space-time/space-time-diagram.tsx';
 import { getRangeDuration, type TimeRange } from '../../shared/time-range.ts';
+import { FigureTable } from '../figure-table.tsx';
 import { buildFaultBands, buildMessageTable } from '../messages/build-message-table.ts';
 import { VerdictBadge } from '../verdict-badge.tsx';
 
@@ -24,9 +25,9 @@ const NODE_HEIGHT = 48;
 
 const RUN_LABELS = ['A', 'B'] as const;
 
-/** Shows two runs side by side, up to the first message that differs. */
+/** Shows the costs of two runs, and then their messages up to the first one that differs. */
 export function ComparisonPage({ data }: { data: Comparison }) {
-  const { summaryLines, runs, divergedAt, others: otherRuns } = data;
+  const { figures, summaryLines, runs, divergedAt, others: otherRuns } = data;
   const [view, setView] = useState(() => getInitialRange(data));
   const kinds = useMemo(() => runs.flatMap((run) => run.messages.map(({ type }) => type)), [runs]);
   const clients = runs
@@ -35,7 +36,9 @@ export function ComparisonPage({ data }: { data: Comparison }) {
   return (
     <>
       <header>
-        <h1>Where the runs diverge</h1>
+        <h1>Run comparison</h1>
+        <FigureTable headings={['Result', ...RUN_LABELS]} rows={figures} />
+        {divergedAt !== undefined && <h2>Where the runs diverge</h2>}
         {summaryLines.map((text, index) => (
           <p key={text} class={index === 0 ? 'reason accent' : ''}>
             {text}

@@ -1,8 +1,8 @@
-import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { compareRuns } from '../../../../src/harness/report/compare/compare-runs.ts';
-import { createCliRunner, echoBin } from '../../../support/processes/cli-runner.ts';
+import { createCliRunner } from '../../../support/processes/cli-runner.ts';
 
 const cli = createCliRunner();
 const gossip = readFileSync(
@@ -43,7 +43,9 @@ describe('compareRuns', () => {
     expect(a).toEqual(b);
 
     const { stdout } = await cli.run(['report', before, after]);
-    expect(stdout.split('\n')).toEqual([...summaryLines, join(after, 'comparison.html'), '']);
+    const [table, text] = stdout.split('\n\n');
+    expect(table).toMatch(/^ +A +B\nverdict +valid +invalid\nmessages per operation /);
+    expect(text?.split('\n')).toEqual([...summaryLines, join(after, 'comparison.html'), '']);
     expect(compareRuns([before, before], String).summaryLines).toEqual([
       'The runs are identical: every message is the same.',
     ]);
@@ -54,11 +56,42 @@ describe('compareRuns', () => {
     );
   });
 
-  it('rejects runs that were not simulated', async () => {
-    const test = `test -w echo --bin ${echoBin} --time-limit 1`;
-    await cli.run(test.split(' '));
-    const { stderr, status } = await cli.run(['report', 'store/latest', 'store/latest']);
-    expect(stderr).toMatch(/Cannot compare .* because it was not simulated.* with --simulate/);
-    expect(status).not.toBe(0);
+  it('compares the costs of real processes and of a run that was saved without bytes', async () => {
+    const accented = gossip.replaceAll(/\bknown\b/g, 'déjàVu');
+    const real = await runTest('accented.ts', accented, '--quiet-time', '1', '--node-count', '2');
+    const read = (file: string) => readFileSync(join(real, file), 'utf8');
+    const sizes = read('messages.ndjson')
+      .split('\n')
+      .flatMap((line) => /"src":"n\d","dest":"n\d","body":(.*)}$/.exec(line)?.[1] ?? [])
+      .map((body) => Buffer.byteLength(body));
+    const bytes = sizes.reduce((sum, size) => sum + size);
+    const results = JSON.parse(read('results.json'));
+    const { bytes: savedBytes, 'by-type': byType, ...servers } = results.net.servers;
+    expect([savedBytes, byType]).toEqual([bytes, { gossip: { 'msg-count': sizes.length, bytes } }]);
+    expect(read('results.edn')).not.toContain('bytes');
+
+    const old = join(cli.folder, 'old');
+    cpSync(real, old, { recursive: true });
+    const oldResults = { ...results, net: { ...results.net, servers } };
+    writeFileSync(join(old, 'results.json'), JSON.stringify(oldResults));
+    const perOperation = `${Number((bytes / results.stats.count).toPrecision(3))} B`;
+    const { figures, summaryLines } = compareRuns([old, real], String);
+    const inBoth = (name: string, figure: unknown) => [name, figure, figure];
+    const { '0.5': median, '1': maximum } = results.workload['stable-latencies'];
+    expect(figures).toEqual([
+      inBoth('verdict', 'valid'),
+      inBoth('messages per operation', (sizes.length / results.stats.count).toFixed(2)),
+      inBoth('bytes per operation', perOperation),
+      inBoth('median operation latency', expect.stringMatching(/^[\d.]+ ms$/)),
+      inBoth('maximum operation latency', expect.stringMatching(/^[\d.]+ ms$/)),
+      inBoth('median stable latency', `${median} ms`),
+      inBoth('maximum stable latency', `${maximum} ms`),
+      inBoth('availability', '100.0 %'),
+    ]);
+    expect(summaryLines).toEqual([expect.stringMatching(/^A and B used real processes\./)]);
+
+    rmSync(join(old, 'messages.ndjson'));
+    const withoutJournal = compareRuns([old, real], String);
+    expect(withoutJournal.figures).toContainEqual(['bytes per operation', 'n/a', perOperation]);
   });
 });
