@@ -1,5 +1,6 @@
-// `npm run bench -- messages` measures broadcast message counts and latency in simulated time. With
-// `--processes`, it uses real processes and takes about 2.5 minutes.
+// `npm run bench -- messages` measures the messages, bytes, and latency of the broadcast nodes in
+// simulated time. With `--processes`, it runs only `broadcast`, on real processes, and takes about
+// 2.5 minutes.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,9 +11,9 @@ import { median, printTable } from '../support/compare.mjs';
 
 const onProcesses = process.argv.includes('--processes');
 const SEEDS = onProcesses ? [1] : [1, 2, 3, 4, 5];
+const NODES = onProcesses ? ['broadcast'] : ['simple-gossip', 'delta-gossip', 'broadcast'];
 const cluster = '--node-count 25 --rate 100 --latency 100 --time-limit 20';
 const tests = {
-  '25 nodes, default': cluster,
   '25 nodes, --staleness 1600': `${cluster} -- --staleness 1600`,
   '5 nodes, no latency, --rate 10': '--node-count 5 --rate 10 --time-limit 20',
   '25 nodes, --nemesis partition': `${cluster} --nemesis partition`,
@@ -26,38 +27,45 @@ const tests = {
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 const print = (text) => process.stdout.write(`${text}\n`);
 
-/** Runs a test, and returns its messages per operation and its propagation latencies. */
-function run(options, seed) {
+/** Runs a test, and returns its costs per operation and its propagation latencies. */
+function run(node, options, seed) {
   const folder = mkdtempSync(join(tmpdir(), 'messages-'));
   const simulateFlag = onProcesses ? '' : ` --simulate`;
-  const command = `test -w broadcast --bin ${path('../../../bin/broadcast')}${simulateFlag} --seed ${seed} ${options}`;
+  const command = `test -w broadcast --bin ${path(`../../../bin/${node}`)}${simulateFlag} --seed ${seed} ${options}`;
   execFileSync(path('../../../bin/lab'), command.split(' '), { cwd: folder, stdio: 'pipe' });
   const read = (file) => readFileSync(join(folder, 'store/latest', file), 'utf8');
-  const { net, workload } = JSON.parse(read('results.json'));
+  const { net, stats, workload } = JSON.parse(read('results.json'));
   const healing = getConvergenceMs(read);
   rmSync(folder, { recursive: true });
   const latencies = workload['stable-latencies'];
   return {
     messages: net.servers['msgs-per-op'],
+    bytes: net.servers.bytes / stats.count,
     median: latencies['0.5'],
     worst: latencies['1'],
     healing,
   };
 }
 
+/** Returns the cells of a table row. */
+function measure(node, options) {
+  const runs = SEEDS.map((seed) => run(node, options, seed));
+  const getMedian = (field) => median(runs.map((result) => result[field]));
+  const worst = Math.max(...runs.map(({ healing }) => healing));
+  return [
+    getMedian('messages').toFixed(2),
+    getMedian('bytes').toFixed(0),
+    `${getMedian('median')} ms`,
+    `${getMedian('worst')} ms`,
+    `≤ ${worst.toFixed(0)} ms`,
+  ];
+}
+
+const columns = ['messages/op', 'bytes/op', 'median', 'maximum', 'convergence time'];
 print(onProcesses ? 'On real processes' : `In simulated time, median of ${SEEDS.length} seeds`);
+printTable([['25 nodes', ...columns], ...NODES.map((node) => [node, ...measure(node, cluster)])]);
+print('');
 printTable([
-  ['test', 'messages/op', 'median', 'maximum', 'convergence time'],
-  ...Object.entries(tests).map(([name, options]) => {
-    const runs = SEEDS.map((seed) => run(options, seed));
-    const getMedian = (field) => median(runs.map((result) => result[field]));
-    const worst = Math.max(...runs.map(({ healing }) => healing));
-    return [
-      name,
-      getMedian('messages').toFixed(2),
-      `${getMedian('median')} ms`,
-      `${getMedian('worst')} ms`,
-      `≤ ${worst.toFixed(0)} ms`,
-    ];
-  }),
+  ['broadcast', ...columns],
+  ...Object.entries(tests).map(([name, options]) => [name, ...measure('broadcast', options)]),
 ]);
