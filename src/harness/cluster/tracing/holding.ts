@@ -25,20 +25,27 @@ export function mayDeliver({ status }: Field): boolean {
   return status !== 'rejected' && status !== 'announces';
 }
 
+/** The time at which a client last saw some values at a node. */
+export interface Sighting {
+  time: Nanoseconds;
+}
+
+const NEVER: Sighting = { time: -Infinity };
+
 /** What is known about one value at one node. */
 export class Holding {
   readonly arrivals: Arrival[] = [];
   /** When a client first and last added the value to the node or read it there. */
   firstSeenAt: Nanoseconds = Infinity;
-  lastSeenAt: Nanoseconds = -Infinity;
+  lastSeen = NEVER;
   /** The life in which a client last did so. */
   seenIn: Life | undefined = undefined;
   /** Whether the node has sent the value in a proven field. */
   wasForwarded = false;
 
-  markSeen(life: Life, time: Nanoseconds): void {
-    if (!this.seenIn) this.firstSeenAt = time;
-    this.lastSeenAt = time;
+  markSeen(life: Life, sighting: Sighting): void {
+    if (!this.seenIn) this.firstSeenAt = sighting.time;
+    this.lastSeen = sighting;
     this.seenIn = life;
   }
 

@@ -41,15 +41,20 @@ export function getChildField({ children }: Field, name: unknown): Field {
  * The elements of a list share a field, but each position of a tuple has its own. A tuple is a list
  * inside a list, or one whose ends have different types, such as `["n1", 7]`. Names with a digit,
  * such as `7` or `n1`, are the keys of a map: they share one field, and their values share another.
+ *
+ * @param visit Returns whether the part is settled: visiting it again would have no effect.
+ * @param settled The settled elements at the start of earlier lists. Full-state gossip repeats
+ *   them in every message, so skipping them saves most of the work.
  */
 export function forEachPart(
   body: Body,
   root: Field,
-  visit: (field: Field, part: unknown) => void,
+  visit: (field: Field, part: unknown) => boolean,
+  settled: unknown[] = [],
 ): void {
-  const walk = (field: Field, part: unknown, isInList = false): void => {
-    if (field.status !== 'rejected' && part !== undefined) visit(field, part);
-    if (typeof part !== 'object' || part === null) return;
+  const walk = (field: Field, part: unknown, isInList = false): boolean => {
+    const isSettled = field.status !== 'rejected' && part !== undefined && visit(field, part);
+    if (typeof part !== 'object' || part === null) return isSettled;
     if (!Array.isArray(part)) {
       for (const [name, child] of Object.entries(part)) {
         if (/\d/.test(name)) walkMapEntry(field, name, child);
@@ -58,9 +63,16 @@ export function forEachPart(
     } else if (isInList || typeof part[0] !== typeof part.at(-1)) {
       for (const [position, child] of part.entries()) walk(getChildField(field, position), child);
     } else {
-      const elements = getChildField(field, ELEMENTS);
-      for (const child of part) walk(elements, child, true);
+      walkList(getChildField(field, ELEMENTS), part);
     }
+    return false;
+  };
+  const walkList = (elements: Field, list: readonly unknown[]): void => {
+    const limit = Math.min(list.length, settled.length);
+    let count = 0;
+    while (count < limit && list[count] === settled[count]) count++;
+    for (let index = count; index < list.length; index++)
+      if (walk(elements, list[index], true) && index === count) settled[count++] = list[index];
   };
   const walkMapEntry = (map: Field, name: string, value: unknown): void => {
     walk(getChildField(map, MAP_KEYS), /^-?\d+$/.test(name) ? Number(name) : name);

@@ -4,7 +4,7 @@ import { getOrAdd } from '../../utils/get-or-add.ts';
 import { isClient, type NetworkMessage } from '../network/network.ts';
 import { isService } from '../services/services.ts';
 import type { Nanoseconds } from '../time/clock.ts';
-import { type Arrival, Holding, type Life, mayDeliver } from './holding.ts';
+import { type Arrival, Holding, type Life, mayDeliver, type Sighting } from './holding.ts';
 import { createField, type Field, forEachPart, getChildField } from './message-fields.ts';
 
 /** Maximum number of undelivered messages to remember, because lost messages never arrive. */
@@ -51,6 +51,10 @@ interface TracedNode {
   /** The node's position in each value's list of holdings. */
   index: number;
   life: Life;
+  /** For each sender, values that clients have seen there, and here during this life. */
+  settled: Map<EndpointId, unknown[]>;
+  /** The last read during this life, unless it returned a value that isn't followed. */
+  lastRead?: { list: readonly unknown[]; sighting: Sighting } | undefined;
 }
 
 /**
@@ -129,14 +133,15 @@ export class ValueTracer {
       const holding = this.#getOrAddHolding(node, key);
       if (holding.seenIn === life) continue;
       holding.addArrival(field, life, messageId, time);
-      if (isClient(src) && life.isInitialized) holding.markSeen(life, time);
+      if (isClient(src) && life.isInitialized) holding.markSeen(life, { time });
     }
   }
 
   /** Records that a node has lost its memory. Sending `init` to a node implies this. */
   killed(id: EndpointId): void {
     const index = this.#nodes.get(id)?.index ?? this.#nodes.size;
-    this.#nodes.set(id, { index, life: { isInitialized: false, readUntil: -Infinity } });
+    const life = { isInitialized: false, readUntil: -Infinity };
+    this.#nodes.set(id, { index, life, settled: new Map() });
   }
 
   /** Returns whether the evidence so far shows that a field delivers the values that it lists. */
@@ -176,7 +181,7 @@ export class ValueTracer {
   findPresence(id: EndpointId, key: unknown): Presence {
     const node = this.#nodes.get(id);
     const holding = (node && this.#getHolding(node, key)) ?? new Holding();
-    const { arrivals, seenIn, wasForwarded } = holding;
+    const { arrivals, lastSeen, seenIn, wasForwarded } = holding;
     // A node that received a value, but left it out of its next read and never showed it, ignored it.
     const deliveries = arrivals.filter(
       ({ field, life, firstAt }) =>
@@ -189,8 +194,8 @@ export class ValueTracer {
     const mayBeEarlier = ({ field, firstAt: time }: Arrival) =>
       time < firstAt && (field.status === 'possible' || (!first && field.status === 'announces'));
     const isKnown = firstAt < Infinity ? isDelivery : this.canProveAbsence;
-    const last = deliveries.findLast((arrival) => arrival.firstAt > holding.lastSeenAt);
-    const [lastAt, lastLife] = last ? [last.firstAt, last.life] : [holding.lastSeenAt, seenIn];
+    const last = deliveries.findLast((arrival) => arrival.firstAt > lastSeen.time);
+    const [lastAt, lastLife] = last ? [last.firstAt, last.life] : [lastSeen.time, seenIn];
     return {
       firstAt,
       isExact: isKnown && !arrivals.some(mayBeEarlier),
@@ -206,19 +211,22 @@ export class ValueTracer {
     const { isAdded, ignoredKeys } = this.#options;
     const isRequest = isClient(src);
     const mentions: Mention[] = [];
-    forEachPart(body, this.#getRoot(src, dest, body), (field, part) => {
+    const visit = (field: Field, part: unknown): boolean => {
       const key = jsonKey(part);
       const holdings = this.#holdings.get(key);
       const source = sender && holdings?.[sender.index];
       if (!(isRequest ? isAdded(key) : sender ? source : holdings)) {
         if (part !== null && !ignoredKeys?.has(key)) this.#refute(field, 'rejected');
-        return;
+        return false;
       }
       if (isRequest) field.status = 'request';
       else if (source && !source.seenIn) this.#recordForwarding(source, field);
-      if (!receiver || holdings?.[receiver.index]?.seenIn !== receiver.life)
-        mentions.push({ key, field });
-    });
+      const isSeen = receiver !== undefined && holdings?.[receiver.index]?.seenIn === receiver.life;
+      if (!isSeen) mentions.push({ key, field });
+      return isSeen && source?.seenIn !== undefined;
+    };
+    const settled = sender && receiver && getOrAdd(receiver.settled, src, () => []);
+    forEachPart(body, this.#getRoot(src, dest, body), visit, settled);
     return mentions;
   }
 
@@ -257,21 +265,31 @@ export class ValueTracer {
     const node = this.#nodes.get(src);
     const [list, otherList] = Object.values(body).filter((part) => Array.isArray(part));
     if (!node || !list || otherList || body.type === 'error') return;
-    const { life } = node;
-    const { isAdded, hasDisks } = this.#options;
-    for (const element of list) {
-      const key = jsonKey(element);
-      let holding = this.#getHolding(node, key);
-      if (!holding && !isAdded(key)) continue;
-      holding ??= this.#getOrAddHolding(node, key);
-      // After a restart, a value that was seen before can come from the node's disk.
-      if (!holding.seenIn) this.#weighSources(holding);
-      holding.markSeen(life, time);
-    }
+    this.#recordRead(node, list, time);
     const request = this.#requests.get(dest);
     if (!request || request.id !== body.in_reply_to) return;
-    const handlingTime = hasDisks ? HANDLING_TIME_WITH_DISK : HANDLING_TIME;
-    life.readUntil = Math.max(life.readUntil, request.time - handlingTime);
+    const handlingTime = this.#options.hasDisks ? HANDLING_TIME_WITH_DISK : HANDLING_TIME;
+    node.life.readUntil = Math.max(node.life.readUntil, request.time - handlingTime);
+  }
+
+  /** Most reads extend the previous one. They share its sighting, and only their new part is walked. */
+  #recordRead(node: TracedNode, list: readonly unknown[], time: Nanoseconds): void {
+    const { life, lastRead } = node;
+    const extendsLast = lastRead?.list.every((element, index) => element === list[index]);
+    const { list: repeated = [], sighting = { time } } = (extendsLast && lastRead) || {};
+    sighting.time = time;
+    node.lastRead = { list, sighting };
+    for (const element of list.slice(repeated.length)) {
+      const key = jsonKey(element);
+      if (!this.#getHolding(node, key) && !this.#options.isAdded(key)) {
+        node.lastRead = undefined;
+        continue;
+      }
+      const holding = this.#getOrAddHolding(node, key);
+      // After a restart, a value that was seen before can come from the node's disk.
+      if (!holding.seenIn) this.#weighSources(holding);
+      holding.markSeen(life, sighting);
+    }
   }
 
   /** Draws conclusions from the arrivals of a value that a read has returned for the first time. */
