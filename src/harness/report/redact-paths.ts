@@ -26,7 +26,9 @@ export function redactPaths<T>(data: T, runs: readonly RunLocation[]): T {
     if (typeof value === 'string') return value.includes('/') ? redact(value) : value;
     if (Array.isArray(value)) return value.map(visit);
     if (typeof value !== 'object' || value === null || 'toJSON' in value) return value;
-    return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, visit(child)]));
+    const copy: Record<string, unknown> = { ...value };
+    for (const key of Object.keys(copy)) copy[key] = visit(copy[key]);
+    return copy;
   };
   return visit(data) as T;
 }
