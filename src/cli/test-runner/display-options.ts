@@ -1,4 +1,4 @@
-import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import { NANOSECONDS_PER_SECOND, type Nanoseconds } from '../../harness/cluster/time/clock.ts';
 import type { Journal } from '../../harness/cluster/network/network.ts';
 

@@ -1,5 +1,5 @@
-import { jsonKey } from '../../node/wire/canonical-json.ts';
-import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { jsonKey } from '../../node/wire/json/canonical-json.ts';
+import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import { formatCountedNoun } from '../utils/format.ts';
 import { Suspicion } from './finding.ts';
 import type { HistoryOperation } from '../history/operation-tracker.ts';

@@ -1,4 +1,4 @@
-import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import { formatWordList } from '../utils/format.ts';
 import type { Finding, Validity } from './finding.ts';
 import type { HistoryOperation } from '../history/operation-tracker.ts';

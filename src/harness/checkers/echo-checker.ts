@@ -1,7 +1,7 @@
 import { Suspicion } from './finding.ts';
 import type { HistoryOperation } from '../history/operation-tracker.ts';
-import { jsonKey } from '../../node/wire/canonical-json.ts';
-import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { jsonKey } from '../../node/wire/json/canonical-json.ts';
+import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import { type Checker, type CheckResult, unnamedNodes } from './checker.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { getOrAdd } from '../utils/get-or-add.ts';
-import { toCanonicalJson } from '../../node/wire/canonical-json.ts';
-import { ExactNumber } from '../../node/wire/exact-json.ts';
+import { toCanonicalJson } from '../../node/wire/json/canonical-json.ts';
+import { ExactNumber } from '../../node/wire/json/exact-json.ts';
 import { Suspicion, markUnknownForMaelstrom } from './finding.ts';
 import type { HistoryOperation } from '../history/operation-tracker.ts';
 import type { Checker, CheckResult } from './checker.ts';

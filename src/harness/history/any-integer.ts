@@ -1,5 +1,5 @@
 import { Type } from 'typebox';
-import { type ExactNumber, isLargeInteger } from '../../node/wire/exact-json.ts';
+import { type ExactNumber, isLargeInteger } from '../../node/wire/json/exact-json.ts';
 
 /**
  * The schema of a JSON integer of any size, which is what Maelstrom means by an integer.

@@ -1,4 +1,4 @@
-import { parseExact, stringifyExact } from '../../node/wire/exact-json.ts';
+import { parseExact, stringifyExact } from '../../node/wire/json/exact-json.ts';
 import { quote } from '../../node/wire/quote.ts';
 import { getOwn } from '../../node/wire/get-own.ts';
 

@@ -1,6 +1,6 @@
 import { type TSchema, Type } from 'typebox';
 import Schema from 'typebox/schema';
-import { parseExact } from '../../node/wire/exact-json.ts';
+import { parseExact } from '../../node/wire/json/exact-json.ts';
 import { quote } from '../../node/wire/quote.ts';
 import { isEdn, parseEdn } from './edn.ts';
 import type { HistoryEvent } from './history.ts';

@@ -1,7 +1,7 @@
 import type Schema from 'typebox/schema';
 import { groupBy } from '../utils/group-by.ts';
-import { ExactNumber } from '../../node/wire/exact-json.ts';
-import { getByJsonPointer } from '../../node/wire/json-value.ts';
+import { ExactNumber } from '../../node/wire/json/exact-json.ts';
+import { getByJsonPointer } from '../../node/wire/json/json-value.ts';
 import { quote } from '../../node/wire/quote.ts';
 
 type SchemaError = ReturnType<Schema.Validator['Errors']>[1][number];

@@ -1,6 +1,6 @@
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import { isRejection } from '../../node/api/protocol.ts';
-import { copyJson } from '../../node/wire/copy-json.ts';
+import { copyJson } from '../../node/wire/json/copy-json.ts';
 import type { Message } from '../../node/wire/message.ts';
 import { quote } from '../../node/wire/quote.ts';
 import { hasReplyField } from '../cluster/network/network.ts';

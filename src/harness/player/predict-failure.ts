@@ -1,5 +1,5 @@
 import { getFindingTraits, hasType } from '../checkers/finding-types.ts';
-import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import { groupBy } from '../utils/group-by.ts';
 import type { Finding } from '../checkers/finding.ts';
 import type { ClientNodeNames } from '../checkers/checker.ts';

@@ -1,4 +1,4 @@
-import { toCanonicalJson } from '../../node/wire/canonical-json.ts';
+import { toCanonicalJson } from '../../node/wire/json/canonical-json.ts';
 import type { Message } from '../../node/wire/message.ts';
 import { type MessageVerb, type ScenarioStep, formatStep } from './step.ts';
 import type { StepperMessage } from './message-router.ts';

@@ -11,9 +11,9 @@ import {
   type TUnsafe,
   Type,
 } from 'typebox';
-import { copyJson } from '../wire/copy-json.ts';
+import { copyJson } from '../wire/json/copy-json.ts';
 import { getOwn } from '../wire/get-own.ts';
-import type { Json } from '../wire/json-value.ts';
+import type { Json } from '../wire/json/json-value.ts';
 
 /** The result of ArkType's `optional()` and `default()`, which isn't a schema itself. */
 type ArkTypeProperty<S = StandardSchemaV1> = readonly [S, '?'] | readonly [S, '=', unknown];

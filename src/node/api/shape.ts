@@ -1,8 +1,8 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { type Static, type TObject, type TProperties, type TSchema, Type } from 'typebox';
 import { Check, Compile, Errors } from 'typebox/schema';
-import { ExactNumber } from '../wire/exact-json.ts';
-import { formatInexactNumberError, getByJsonPointer } from '../wire/json-value.ts';
+import { ExactNumber } from '../wire/json/exact-json.ts';
+import { formatInexactNumberError, getByJsonPointer } from '../wire/json/json-value.ts';
 import {
   createFieldValidator,
   formatIssue,

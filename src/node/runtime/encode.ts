@@ -1,4 +1,4 @@
-import { stringifyExact, stringifyLossless } from '../wire/exact-json.ts';
+import { stringifyExact, stringifyLossless } from '../wire/json/exact-json.ts';
 import { memoizeByName } from '../wire/memoize-by-name.ts';
 import type { Message } from '../wire/message.ts';
 

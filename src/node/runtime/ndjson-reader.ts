@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { Readable } from 'node:stream';
 import ndjson from 'ndjson';
-import { markNumbers, reviveExactNumbers } from '../wire/exact-json.ts';
+import { markNumbers, reviveExactNumbers } from '../wire/json/exact-json.ts';
 import { LineFramer, MAX_LINE_BYTES } from './line-framer.ts';
 import { takeStart } from '../wire/quote.ts';
 

@@ -2,7 +2,7 @@ import { closeSync, openSync } from 'node:fs';
 import { appendDurably, ignoreErrors, READ_AND_APPEND, fsyncAsync } from './files.ts';
 import { encodeBatch } from './format.ts';
 import { encodeFrameHeader } from './frames.ts';
-import { stringifyInChunks } from '../wire/json-slices.ts';
+import { stringifyInChunks } from '../wire/json/json-slices.ts';
 import type { StoredSnapshot } from './store.ts';
 
 /** Returns the path of the temporary file that a compaction writes. */

@@ -1,4 +1,4 @@
-export type { Json } from './json-value.ts';
+export type { Json } from './json/json-value.ts';
 
 /** The ID of a node (`n0`, `n1`, …), a client (`c0`, …), or a service (`lin-kv`, …). */
 export type EndpointId = string;

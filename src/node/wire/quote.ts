@@ -1,4 +1,4 @@
-import { stringifyExact } from './exact-json.ts';
+import { stringifyExact } from './json/exact-json.ts';
 
 const MAX_QUOTED_CHARACTERS = 120;
 

@@ -1,4 +1,4 @@
-import type { Json } from '../../node/wire/json-value.ts';
+import type { Json } from '../../node/wire/json/json-value.ts';
 import type { Reference } from './messaging/reference.ts';
 import type { ActorsState } from './store/actors.ts';
 import type { TextChanges } from './store/apply-text-diff.ts';

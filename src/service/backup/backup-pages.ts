@@ -1,5 +1,5 @@
 import { ReadableStream } from 'node:stream/web';
-import type { Json } from '../../node/wire/json-value.ts';
+import type { Json } from '../../node/wire/json/json-value.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 
 /*

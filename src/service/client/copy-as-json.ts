@@ -1,5 +1,5 @@
-import { EXACT_NUMBER_PREFIX, parseJson, stringifyExact } from '../../node/wire/exact-json.ts';
-import type { Json } from '../../node/wire/json-value.ts';
+import { EXACT_NUMBER_PREFIX, parseJson, stringifyExact } from '../../node/wire/json/exact-json.ts';
+import type { Json } from '../../node/wire/json/json-value.ts';
 
 /** Maximum nesting depth for `copyPlain`. Deeper values are copied through JSON. */
 const MAX_DEPTH = 100;

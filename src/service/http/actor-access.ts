@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
 import { createBodyValidator } from '../../node/api/shape.ts';
-import { Json } from '../../node/wire/json-value.ts';
+import { Json } from '../../node/wire/json/json-value.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { LONG_POLL_MS } from '../actors/queries/follow-actor.ts';
 import { createReplyAddress } from '../actors/requests/reply-address.ts';

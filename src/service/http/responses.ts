@@ -1,7 +1,7 @@
 import type { Context } from 'hono';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { errorCodes } from '../../node/wire/error-codes.ts';
-import { stringifyExact } from '../../node/wire/exact-json.ts';
+import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { createEncodingErrorBody } from '../encoding-error.ts';
 import type { ClientRequestId } from '../local-requests.ts';

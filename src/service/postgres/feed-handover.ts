@@ -1,5 +1,5 @@
 import { MESSAGE_RETENTION } from './mailbox.ts';
-import { parseJson, stringifyLossless } from '../../node/wire/exact-json.ts';
+import { parseJson, stringifyLossless } from '../../node/wire/json/exact-json.ts';
 import type { WatchedChanges } from '../actors/queries/change-feed.ts';
 import type { Tables } from './tables/schema.ts';
 

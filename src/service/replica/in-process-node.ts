@@ -5,7 +5,7 @@ import type { Log } from '../../node/api/log.ts';
 import { NodeHost } from '../../node/runtime/host/node-host.ts';
 import { generateNodeSeed, now, wallClock } from '../../node/runtime/process-environment.ts';
 import type { NodeExtensions } from '../../node/runtime/run-node.ts';
-import { parseJson } from '../../node/wire/exact-json.ts';
+import { parseJson } from '../../node/wire/json/exact-json.ts';
 import type { EndpointId, Message } from '../../node/wire/message.ts';
 import { getHeapStatistics } from 'node:v8';
 import type { Memory } from '../../node/api/events.ts';

@@ -9,7 +9,7 @@ import {
   resolveWorkloadSettings,
 } from '../../../src/harness/workloads/generators/settings.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
-import { parseExact, stringifyExact } from '../../../src/node/wire/exact-json.ts';
+import { parseExact, stringifyExact } from '../../../src/node/wire/json/exact-json.ts';
 import { eventToEdn } from '../../support/histories/to-edn.ts';
 import { isThorough, some } from '../../support/runs.ts';
 import { type RecordedTest, recordedTests } from '../../support/histories/recorded.ts';

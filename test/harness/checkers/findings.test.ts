@@ -9,7 +9,7 @@ import { KafkaChecker } from '../../../src/harness/checkers/kafka/kafka-checker.
 import { SetChecker } from '../../../src/harness/checkers/set-checker.ts';
 import { TestChecker } from '../../../src/harness/checkers/test-checker.ts';
 import { buildSequentialHistory, type Step } from '../../support/histories/sequential-history.ts';
-import { parseExact } from '../../../src/node/wire/exact-json.ts';
+import { parseExact } from '../../../src/node/wire/json/exact-json.ts';
 import { getVerdictsByFinding, checkWorkloadHistory } from '../../support/histories/recorded.ts';
 
 const final = { 'final?': true };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { isEdn, parseEdn } from '../../../src/harness/history/edn.ts';
-import { parseExact, stringifyExact } from '../../../src/node/wire/exact-json.ts';
+import { parseExact, stringifyExact } from '../../../src/node/wire/json/exact-json.ts';
 import fc from '../../support/fast-check.ts';
 import { toEdn } from '../../support/histories/to-edn.ts';
 import { runs } from '../../support/runs.ts';

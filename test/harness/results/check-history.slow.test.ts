@@ -15,7 +15,7 @@ import { afterAll, expect, it } from '@jest/globals';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../src/service/actors/actors-node.ts';
 import { simulate } from '../../../src/testing.ts';
-import { stringifyExact } from '../../../src/node/wire/exact-json.ts';
+import { stringifyExact } from '../../../src/node/wire/json/exact-json.ts';
 import { builtInWorkloads } from '../../../src/harness/workloads/built-in.ts';
 import { checkHistory } from '../../../src/harness/results/check-history.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';

@@ -3,7 +3,7 @@ import { getExplanationLines } from '../../../src/harness/cluster/network/protoc
 import { createReplyValidator } from '../../../src/harness/cluster/network/reply-validator.ts';
 import { builtInWorkloads } from '../../../src/harness/workloads/built-in.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
-import { parseExact } from '../../../src/node/wire/exact-json.ts';
+import { parseExact } from '../../../src/node/wire/json/exact-json.ts';
 import type { Body } from '../../../src/node/wire/message.ts';
 
 /**

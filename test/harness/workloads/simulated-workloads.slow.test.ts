@@ -15,7 +15,7 @@ import {
   resolveWorkloadSettings,
 } from '../../../src/harness/workloads/generators/settings.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
-import { stringifyExact } from '../../../src/node/wire/exact-json.ts';
+import { stringifyExact } from '../../../src/node/wire/json/exact-json.ts';
 import { createCorrectProgram } from '../../support/plain/correct-node.ts';
 import { createFaultOfEachKind, faultFreeTestOptions } from '../../support/simulated-test.ts';
 

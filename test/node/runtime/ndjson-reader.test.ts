@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { describe, expect, it } from '@jest/globals';
 import fc from '../../support/fast-check.ts';
-import { ExactNumber } from '../../../src/node/wire/exact-json.ts';
+import { ExactNumber } from '../../../src/node/wire/json/exact-json.ts';
 import { NdjsonReader } from '../../../src/node/runtime/ndjson-reader.ts';
 
 /** Feeds the chunks to a reader and returns the parsed values and reported problems. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Committer } from '../../../src/node/storage/committer.ts';
 import { FileStore } from '../../../src/node/storage/file-store.ts';
-import { jsonPieces } from '../../../src/node/wire/json-slices.ts';
+import { jsonPieces } from '../../../src/node/wire/json/json-slices.ts';
 import type { RecoveredData } from '../../../src/node/storage/store.ts';
 import type { Json } from '../../../src/node/wire/message.ts';
 import fc from '../../support/fast-check.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Check } from 'typebox/schema';
-import { parseJson } from '../../../src/node/wire/exact-json.ts';
+import { parseJson } from '../../../src/node/wire/json/exact-json.ts';
 import { gossipMessages } from '../../../src/replication/gossip/messages.ts';
 
 test('gossip can carry a stored number that JavaScript would round', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { defineService, request } from 'maelstate/raft';
 import { z } from 'zod';
-import { ExactNumber } from '../../../src/node/wire/exact-json.ts';
+import { ExactNumber } from '../../../src/node/wire/json/exact-json.ts';
 import { List } from '../../../src/replication/collections/list.ts';
 import { VersionedMap } from '../../../src/replication/collections/versioned-map.ts';
 import { defineStore, startStore } from '../../support/raft/single-node.ts';

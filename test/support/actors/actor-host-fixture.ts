@@ -27,7 +27,7 @@ import {
   type PersistedActor,
 } from '../../../src/service/actors/system/persisted-actor.ts';
 import type { PersistedActorSnapshot } from '../../../src/service/actors/system/system-actor.ts';
-import type { Json } from '../../../src/node/wire/json-value.ts';
+import type { Json } from '../../../src/node/wire/json/json-value.ts';
 import type { MachineModule } from '../../../src/service/actors/machine-module.ts';
 
 /** Waits until all pending promise callbacks have run. */

@@ -1,4 +1,4 @@
-import { ExactNumber } from '../../../src/node/wire/exact-json.ts';
+import { ExactNumber } from '../../../src/node/wire/json/exact-json.ts';
 
 /** Strings that Maelstrom prints as keywords. */
 const keywords = new Set(['r', 'w', 'append', 'send', 'poll', 'net-timeout', 'nemesis']);

@@ -3,7 +3,7 @@ import https from 'node:https';
 import type { Backup } from '../../../service/backup/backup.ts';
 import { decodePages } from '../../../service/backup/backup-pages.ts';
 import { SERVICE_PORT } from '../../../service/client/service-port.ts';
-import { parseJson } from '../../../node/wire/exact-json.ts';
+import { parseJson } from '../../../node/wire/json/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
 import { createUnavailableError } from './unavailable.ts';

@@ -1,6 +1,6 @@
 import { isRpcError } from '../../../node/api/rpc-error.ts';
 import { ServiceClient, type ClientOptions } from '../../../service/client/service-client.ts';
-import { parseJson, stringifyExact } from '../../../node/wire/exact-json.ts';
+import { parseJson, stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { addressWithToken, type ServiceLocation } from './fetch-from-node.ts';

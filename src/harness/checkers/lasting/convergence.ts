@@ -1,4 +1,4 @@
-import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { formatWordList } from '../../utils/format.ts';

@@ -1,5 +1,5 @@
 import { quote } from '../../../node/wire/quote.ts';
-import { isSameJson } from '../../../node/wire/canonical-json.ts';
+import { isSameJson } from '../../../node/wire/json/canonical-json.ts';
 import { type Model, REFUSED } from './model.ts';
 
 /** An operation on a register. Each key is an independent register. */

@@ -1,4 +1,4 @@
-import { toCanonicalJson } from '../../../node/wire/canonical-json.ts';
+import { toCanonicalJson } from '../../../node/wire/json/canonical-json.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { type Call, type Model, REFUSED } from './model.ts';
 

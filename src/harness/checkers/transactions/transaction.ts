@@ -1,4 +1,4 @@
-import { stringifyExact } from '../../../node/wire/exact-json.ts';
+import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import { clip } from '../../../node/wire/quote.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Batch, RecoveredData, Store } from '../../../node/storage/store.ts';
-import { copyJson } from '../../../node/wire/copy-json.ts';
+import { copyJson } from '../../../node/wire/json/copy-json.ts';
 import type { NodeDisk } from '../simulated-node/simulated-node.ts';
 
 const EMPTY_CONTENTS: RecoveredData = { incarnation: 0, records: [] };

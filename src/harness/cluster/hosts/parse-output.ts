@@ -1,4 +1,4 @@
-import { parseExact } from '../../../node/wire/exact-json.ts';
+import { parseExact } from '../../../node/wire/json/exact-json.ts';
 import { type PrintedLine, quoteStdoutLine } from '../network/protocol-warnings.ts';
 import { parseLoggedErrors } from './logged-errors.ts';
 

@@ -1,4 +1,4 @@
-import { stringifyExact } from '../../../node/wire/exact-json.ts';
+import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import type { ByteCounts } from '../../checkers/checker.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';

@@ -1,6 +1,6 @@
 import { type TSchema, Type } from 'typebox';
 import Schema from 'typebox/schema';
-import { isLargeInteger } from '../../../node/wire/exact-json.ts';
+import { isLargeInteger } from '../../../node/wire/json/exact-json.ts';
 import type { Body, Message } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { replyOf } from '../../../node/wire/schemas.ts';

@@ -1,7 +1,7 @@
 import { quote } from '../../../node/wire/quote.ts';
 import { errorCodes } from '../../../node/wire/error-codes.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
-import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import { keyNotFoundReply, type MaelstromService } from './service.ts';
 
 /** Wraps the value of an existing key, to distinguish a `null` value from a missing key. */

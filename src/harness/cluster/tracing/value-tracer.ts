@@ -1,4 +1,4 @@
-import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
 import { isClient, type NetworkMessage } from '../network/network.ts';

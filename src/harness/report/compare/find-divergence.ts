@@ -1,5 +1,5 @@
-import { isSameJson } from '../../../node/wire/canonical-json.ts';
-import { parseExact } from '../../../node/wire/exact-json.ts';
+import { isSameJson } from '../../../node/wire/json/canonical-json.ts';
+import { parseExact } from '../../../node/wire/json/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { JournalLine } from '../../results/read-journal.ts';
 import { readLines } from '../../results/read-lines.ts';

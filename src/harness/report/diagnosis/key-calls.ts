@@ -1,4 +1,4 @@
-import { isSameJson, jsonKey } from '../../../node/wire/canonical-json.ts';
+import { isSameJson, jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { groupBy } from '../../utils/group-by.ts';
 import type { Suspicion } from '../../checkers/finding.ts';

@@ -1,4 +1,4 @@
-import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import { type Finding, addExplanation } from '../../checkers/finding.ts';
 import { getSentPosition } from '../../workloads/builtin/kafka.ts';
 import type { CallRecorder, ServedRequest, ServiceCall } from '../recording/call-recorder.ts';

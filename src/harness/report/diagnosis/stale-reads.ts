@@ -1,4 +1,4 @@
-import { isSameJson } from '../../../node/wire/canonical-json.ts';
+import { isSameJson } from '../../../node/wire/json/canonical-json.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { type Evidence, type Finding, addExplanation } from '../../checkers/finding.ts';
 import { getNodeForProcess } from '../../runner/test-options.ts';

@@ -1,4 +1,4 @@
-import { isSameJson, jsonKey } from '../../../node/wire/canonical-json.ts';
+import { isSameJson, jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { isClient } from '../../cluster/network/network.ts';
 import type { ValuePath } from '../recording/record-values.ts';

@@ -1,4 +1,4 @@
-import { isSameJson } from '../../../node/wire/canonical-json.ts';
+import { isSameJson } from '../../../node/wire/json/canonical-json.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import { type Nanoseconds, NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import { REPLY_TIMEOUT_MS } from '../../cluster/network/test-client.ts';

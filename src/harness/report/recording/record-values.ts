@@ -1,4 +1,4 @@
-import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import { isClient } from '../../cluster/network/network.ts';
 import type { Nanoseconds } from '../../cluster/time/clock.ts';
 import type { ValueTracer } from '../../cluster/tracing/value-tracer.ts';

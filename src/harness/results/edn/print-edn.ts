@@ -1,4 +1,4 @@
-import { ExactNumber } from '../../../node/wire/exact-json.ts';
+import { ExactNumber } from '../../../node/wire/json/exact-json.ts';
 
 /** The line width of fipp, the pretty-printer that Maelstrom uses. */
 const LINE_WIDTH = 70;

@@ -1,6 +1,6 @@
 // Scripts read `results.edn` with `grep` and even by line number, so the nesting and the key order
 // in this file must match Maelstrom's.
-import { parseExact } from '../../../node/wire/exact-json.ts';
+import { parseExact } from '../../../node/wire/json/exact-json.ts';
 import type { Validity } from '../../checkers/finding.ts';
 import type { OutcomeCounts, Results } from '../../checkers/checker.ts';
 import type { StaleValue } from '../../checkers/set-checker.ts';

@@ -1,4 +1,4 @@
-import { jsonKey } from '../../../node/wire/canonical-json.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import { type ErrorName, getErrorCodeName } from '../../../node/wire/error-codes.ts';
 import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isSameJson, jsonKey } from '../../../node/wire/canonical-json.ts';
+import { isSameJson, jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import type { Body, EndpointId } from '../../../node/wire/message.ts';
 import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
 import {

@@ -1,4 +1,4 @@
-import { stringifyExact } from '../../../node/wire/exact-json.ts';
+import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
 import type { TrackedRpc } from './pending-request-tracker.ts';
 import { omitMsgId } from '../../cluster/network/network.ts';

@@ -3,7 +3,7 @@ import { createFieldValidator } from '../../api/field-schemas.ts';
 import type { Log } from '../../api/log.ts';
 import type { MessageSpecs } from '../../api/protocol.ts';
 import { isStandardSchema, type Shape } from '../../api/shape.ts';
-import { copyJson } from '../../wire/copy-json.ts';
+import { copyJson } from '../../wire/json/copy-json.ts';
 import type { Body } from '../../wire/message.ts';
 
 type BodyCheck = (body: Body) => void;

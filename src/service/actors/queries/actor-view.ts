@@ -1,5 +1,5 @@
 import type { AnyStateMachine } from 'xstate';
-import type { Json } from '../../../node/wire/json-value.ts';
+import type { Json } from '../../../node/wire/json/json-value.ts';
 import { getErrorMessage } from '../history/masking/describe-error.ts';
 import { deserializeActorState, type PersistedActor } from '../system/persisted-actor.ts';
 import { getActorStatus, getStateTags } from '../system/states.ts';

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { AnyStateMachine } from 'xstate';
-import type { Json } from '../../../node/wire/json-value.ts';
+import type { Json } from '../../../node/wire/json/json-value.ts';
 import type { PersistedChange } from '../stored-state.ts';
 import type { PersistedActor } from '../system/persisted-actor.ts';
 import { withDisplayLimit } from '../values/display.ts';

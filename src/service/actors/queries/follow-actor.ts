@@ -1,7 +1,7 @@
 import type { Reference } from '../messaging/reference.ts';
 import type { TakenTransition } from '../../../node/statechart/taken-transition.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import type { Json } from '../../../node/wire/json-value.ts';
+import type { Json } from '../../../node/wire/json/json-value.ts';
 
 /** How long a node holds a long-poll request before it responds with no changes. */
 export const LONG_POLL_MS = 2000;

@@ -1,8 +1,8 @@
 import type { Context, Hono } from 'hono';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
 import { createBodyValidator } from '../../../node/api/shape.ts';
-import { markNumbers, parseJson } from '../../../node/wire/exact-json.ts';
-import { Json } from '../../../node/wire/json-value.ts';
+import { markNumbers, parseJson } from '../../../node/wire/json/exact-json.ts';
+import { Json } from '../../../node/wire/json/json-value.ts';
 import type { Body } from '../../../node/wire/message.ts';
 import type { RespondToRequest, SendNodeRequest } from '../../http/responses.ts';
 import { sendEvents } from '../../http/event-stream.ts';

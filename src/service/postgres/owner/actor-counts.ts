@@ -1,4 +1,4 @@
-import { toCanonicalJson } from '../../../node/wire/canonical-json.ts';
+import { toCanonicalJson } from '../../../node/wire/json/canonical-json.ts';
 import type { ActorGroup } from '../../actors/queries/count-actors.ts';
 import type { ActorSummary } from '../tables/actor-table.ts';
 import { getStoredStatus } from '../tables/rows.ts';

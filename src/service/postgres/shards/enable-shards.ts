@@ -1,4 +1,4 @@
-import type { Json } from '../../../node/wire/json-value.ts';
+import type { Json } from '../../../node/wire/json/json-value.ts';
 import type { ActorStorage } from '../../actors/actor-storage.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { importKeys, IS_KEY_ENTRY } from '../tables/key-table.ts';

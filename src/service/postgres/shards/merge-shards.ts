@@ -1,4 +1,4 @@
-import type { Json } from '../../../node/wire/json-value.ts';
+import type { Json } from '../../../node/wire/json/json-value.ts';
 import type { Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
 import { type Entry, parseData, type StoreState } from '../tables/rows.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { ByteCounter } from '../../../../src/harness/cluster/network/byte-counter.ts';
-import { parseExact } from '../../../../src/node/wire/exact-json.ts';
+import { parseExact } from '../../../../src/node/wire/json/exact-json.ts';
 import type { Body } from '../../../../src/node/wire/message.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';

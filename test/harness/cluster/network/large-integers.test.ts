@@ -5,7 +5,7 @@ import type { NetworkMessage } from '../../../../src/harness/cluster/network/net
 import { CallRecorder } from '../../../../src/harness/report/recording/call-recorder.ts';
 import { PendingRequestTracker } from '../../../../src/harness/runner/monitors/pending-request-tracker.ts';
 import { findWorkload } from '../../../../src/harness/workloads/find-workload.ts';
-import { parseExact } from '../../../../src/node/wire/exact-json.ts';
+import { parseExact } from '../../../../src/node/wire/json/exact-json.ts';
 
 // These two integers round to the same double.
 const FIRST_ID = '4611686018427387905';

@@ -12,7 +12,7 @@ import { formatResultsAsEdn } from '../../../../src/harness/results/edn/results-
 import { findEvents } from '../../../../src/harness/results/read-journal.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
 import { findWorkload } from '../../../../src/harness/workloads/find-workload.ts';
-import { parseExact } from '../../../../src/node/wire/exact-json.ts';
+import { parseExact } from '../../../../src/node/wire/json/exact-json.ts';
 import { recordedTests } from '../../../support/histories/recorded.ts';
 import { createCommandLine } from '../../../support/processes/command-line.ts';
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AnyEventObject } from 'xstate';
 import { isErrorEvent } from '../../../../node/statechart/events.ts';
-import type { Json } from '../../../../node/wire/json-value.ts';
+import type { Json } from '../../../../node/wire/json/json-value.ts';
 import { withVisibleType } from '../../system/history-events.ts';
 import { toDisplayJson } from '../../values/display.ts';
 import { isError } from '../../values/properties.ts';

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { RpcError } from '../../../../node/api/rpc-error.ts';
-import { toCanonicalJson } from '../../../../node/wire/canonical-json.ts';
+import { toCanonicalJson } from '../../../../node/wire/json/canonical-json.ts';
 import type { ActorCommand } from '../../requests/actor-requests.ts';
 import type { PayloadFields } from '../../serialization.ts';
 import type { ActorsState } from '../../store/actors.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
-import { copyJson } from '../../../src/node/wire/copy-json.ts';
-import fc from '../../support/fast-check.ts';
+import { copyJson } from '../../../../src/node/wire/json/copy-json.ts';
+import fc from '../../../support/fast-check.ts';
 
 class SerializableSet {
   readonly values = new Set([1]);

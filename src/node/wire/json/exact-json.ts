@@ -1,4 +1,4 @@
-import { brandClass } from './brand-class.ts';
+import { brandClass } from '../brand-class.ts';
 
 /**
  * The prefix for numbers that are encoded as strings so that `JSON.parse` and `JSON.stringify`

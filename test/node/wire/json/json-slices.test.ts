@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { jsonPieces, stringifyInChunks } from '../../../src/node/wire/json-slices.ts';
+import { jsonPieces, stringifyInChunks } from '../../../../src/node/wire/json/json-slices.ts';
 
 it('jsonPieces omits the values that JSON.stringify omits, in small and large objects', () => {
   const leaf = fc.constantFrom<unknown>(1, undefined, () => 1, Symbol('s'), { toJSON: () => {} });

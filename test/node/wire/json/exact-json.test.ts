@@ -1,15 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
 import { Json } from 'maelstate';
 import { Errors } from 'typebox/schema';
-import fc from '../../support/fast-check.ts';
-import { toCanonicalJson } from '../../../src/node/wire/canonical-json.ts';
+import fc from '../../../support/fast-check.ts';
+import { toCanonicalJson } from '../../../../src/node/wire/json/canonical-json.ts';
 import {
   ExactNumber,
   parseExact,
   parseJson,
   stringifyExact,
   stringifyLossless,
-} from '../../../src/node/wire/exact-json.ts';
+} from '../../../../src/node/wire/json/exact-json.ts';
 
 describe('exact JSON', () => {
   it.each([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from '../../support/fast-check.ts';
-import { toCanonicalJson } from '../../../src/node/wire/canonical-json.ts';
+import fc from '../../../support/fast-check.ts';
+import { toCanonicalJson } from '../../../../src/node/wire/json/canonical-json.ts';
 
 /** Arbitrary JSON values, with strings from the full Unicode range. */
 const json = fc.jsonValue({ stringUnit: 'binary', depthSize: 'medium' });

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Json } from './message.ts';
+import type { Json } from '../message.ts';
 
 /** The number of characters to serialize before yielding to the event loop. */
 const SLICE_LENGTH = 64 * 1024;

@@ -1,7 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from '../../support/fast-check.ts';
-import { runs } from '../../support/runs.ts';
-import { parseExact, parseJson, stringifyExact } from '../../../src/node/wire/exact-json.ts';
+import fc from '../../../support/fast-check.ts';
+import { runs } from '../../../support/runs.ts';
+import {
+  parseExact,
+  parseJson,
+  stringifyExact,
+} from '../../../../src/node/wire/json/exact-json.ts';
 
 const digits = fc.stringMatching(/^\d{1,22}$/);
 /** JSON number literals, including ones that a double can't represent. */
