@@ -14,19 +14,6 @@ const http = new KeyRecorder();
 const deliveries = new KeyRecorder();
 const cleanups: (() => unknown)[] = [];
 
-/** Records the header and every frame of a log. A frame has a 9-byte header with the length at offset 1. */
-function recordLog(dataDir: string): void {
-  const log = readFileSync(join(dataDir, 'n0/log'));
-  let offset = log.indexOf('\n') + 1;
-  disk.add(`header=${log.toString('utf8', 0, offset - 1)}`);
-  while (offset + 9 < log.length) {
-    const end = offset + 9 + log.readUInt32LE(offset + 1);
-    if (end > log.length) break; // The node is still writing this frame.
-    disk.record('frame', JSON.parse(log.toString('utf8', offset + 9, end)));
-    offset = end;
-  }
-}
-
 /** Records the history files, in which each line has tab-separated columns. */
 async function recordHistory(dataDir: string): Promise<void> {
   const directory = join(dataDir, 'n0/history');
@@ -108,11 +95,11 @@ beforeAll(async () => {
   const warehouse = await serveWarehouse(serve, { dataDir: warehouseDir });
   cleanups.push(() => warehouse.close());
   const options = { dataDir: orderDir, others: `warehouse=${await startProxy(warehouse)}` };
-  const orders = await runOrderScenario(serve, options, () => recordLog(orderDir));
+  const orders = await runOrderScenario(serve, options, () => disk.recordLog(orderDir));
   cleanups.push(() => orders.close());
-  recordLog(warehouseDir);
+  disk.recordLog(warehouseDir);
   await compactLog(warehouse, warehouseDir);
-  recordLog(warehouseDir);
+  disk.recordLog(warehouseDir);
   await recordResponses(orders, warehouse);
   for (const dataDir of [orderDir, warehouseDir]) await recordHistory(dataDir);
 });

@@ -63,6 +63,19 @@ export class KeyRecorder {
     this.record(body.type, JSON.parse(JSON.stringify(body)));
   }
 
+  /** Records the header and every frame of a log. A frame has a 9-byte header with the length at offset 1. */
+  recordLog(dataDir: string): void {
+    const log = readFileSync(join(dataDir, 'n0/log'));
+    let offset = log.indexOf('\n') + 1;
+    this.add(`header=${log.toString('utf8', 0, offset - 1)}`);
+    while (offset + 9 < log.length) {
+      const end = offset + 9 + log.readUInt32LE(offset + 1);
+      if (end > log.length) break; // The node is still writing this frame.
+      this.record('frame', JSON.parse(log.toString('utf8', offset + 9, end)));
+      offset = end;
+    }
+  }
+
   #recordField(parent: string, key: string, value: unknown, seen: Set<unknown>): void {
     if (parent === 'traffic' && key.startsWith('[')) this.add(`traffic[0]=${JSON.parse(key)[0]}`);
     if (!isName(key) || MAP_FIELDS.has(parent)) {
@@ -80,7 +93,7 @@ export class KeyRecorder {
   /**
    * Compares the recorded keys with the list `name`. With `UPDATE_KEYS=1`, adds new keys to the list.
    *
-   * @returns a description of the listed keys that were not recorded, or `undefined` if all were recorded
+   * @returns a description of the keys that are only listed or only recorded, or `undefined` if there are none
    */
   compareWithList(name: string): string | undefined {
     const file = join(import.meta.dirname, `${name}.json`);
@@ -95,10 +108,14 @@ export class KeyRecorder {
         'instead of editing the list. See test/compatibility/README.md.'
       );
     }
-    if (process.env['UPDATE_KEYS'] && added.length > 0) {
-      listed.push(...added);
-      writeFileSync(file, `${JSON.stringify(listed.toSorted(), null, 2)}\n`);
+    if (added.length === 0) return undefined;
+    if (!process.env['UPDATE_KEYS']) {
+      return (
+        `Keys are written, but not listed in test/compatibility/keys/${name}.json:\n  ${added.join('\n  ')}\n` +
+        'A name can never change after its release. If these names are final, list them with UPDATE_KEYS=1.'
+      );
     }
+    writeFileSync(file, `${JSON.stringify([...listed, ...added].toSorted(), null, 2)}\n`);
     return undefined;
   }
 }

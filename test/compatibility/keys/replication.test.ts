@@ -136,8 +136,8 @@ it('Raft keeps every known key in messages, on disk, and in its status', () => {
 it('gossip keeps every known key in messages and on disk', async () => {
   for (const workload of ['broadcast', 'g-counter', 'txn-rw-register']) {
     const node = await nodeNamed(workload);
-    const schedule = [{ kind: 'kill' as const, from: 1, to: 4, nodes: ['n0'] }];
-    await simulate({ node, workload, nodeCount: 3, timeLimit: 6, disk: 'keep', schedule });
+    const schedule = [{ kind: 'kill' as const, from: 1, to: 9, nodes: ['n0'] }];
+    await simulate({ node, workload, nodeCount: 3, timeLimit: 10, disk: 'keep', schedule });
   }
   expect(keys.compareWithList('gossip')).toBeUndefined();
 });

@@ -21,6 +21,11 @@ it('saved runs keep every known file and key', async () => {
       '-w broadcast --node-count 1 --time-limit 10 --rate 20 --nemesis kill --nemesis-interval 1',
       1,
     ],
+    [
+      'broadcast',
+      '-w broadcast --node-count 3 --time-limit 4 --nemesis partition,kill --no-heal',
+      0,
+    ],
   ] as const) {
     const bin = join(root, 'bin', node);
     const args = ['test', '--bin', bin, '--simulate', '--seed', '1', ...options.split(' ')];
