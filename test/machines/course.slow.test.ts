@@ -20,6 +20,7 @@ prepareClone(folder, []);
 type Mutation = [original: string, replacement: string];
 
 const staleRead: Mutation = ['isRead', 'isStaleRead'];
+const firesOnce: Mutation = ["{ target: 'waiting', reenter: true,", "{ target: 'waiting',"];
 const omitChange = (field: string): Mutation => [`change: ${field}, `, ''];
 
 /** For each chapter, one mutation per `VALID` output on the page, in page order. */
@@ -32,7 +33,7 @@ const mutationsByChapter: Record<string, Mutation[]> = {
     ['${nodeId}-${incarnation}-${count}', '${nodeId}-${count}'],
     ['return { random, count: value }', 'return { count: value }'],
   ],
-  'simple-gossip': [["{ target: 'waiting', reenter: true,", "{ target: 'waiting',"]],
+  'simple-gossip': [firesOnce, firesOnce, omitChange('message')],
   'delta-gossip': [
     ['messages.slice(acknowledged[dest] ?? 0)', 'messages.slice(-1)'],
     ['upTo: 0', 'upTo: 9'],
