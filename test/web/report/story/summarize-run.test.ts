@@ -29,6 +29,11 @@ const uneventfulRun = {
 } as unknown as ReportData;
 
 describe('run summary', () => {
+  it('starts with the faults that lasted', () => {
+    const run: ReportData = { ...uneventfulRun, summary: [['lasted', 'n0 stayed down']] };
+    expect(summarizeRun(run)).toEqual(['Lasting faults: n0 stayed down.']);
+  });
+
   it('reports propagation times and finds the slowest value', () => {
     const list = [value(0, 0, 2000), value(0, 0, 5000), value(0, 0, 3000), value(0, 0, null)];
     const run = { ...uneventfulRun, values: { list, total: 4 } };
