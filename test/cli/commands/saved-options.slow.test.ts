@@ -72,6 +72,12 @@ const tests = {
     ['--clock-skew', 'options.clockSkew', 16],
     ['--disk', 'options.disk', 'torn'],
   ],
+  lasting: [
+    ...node('g-set', 'bin/g-set'),
+    simulate,
+    ['--no-heal', 'options.noHeal', true, []],
+    ['--nemesis', 'options.nemesis', ['kill']],
+  ],
   file: [
     ...node('g-set', 'test/harness/nodes/grow-only-set'),
     oneNode,
