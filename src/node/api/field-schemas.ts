@@ -116,7 +116,7 @@ type FieldValidator = (body: object) => object | string;
 /**
  * Creates a validator for the fields that have a Standard Schema, if there are any.
  *
- * @param onSkip Called with the name of a field that passes because its schema is asynchronous.
+ * @param onSkip Called with the name of a field that passes because its schema gave no result.
  */
 export function createFieldValidator(
   fields: TProperties,
@@ -126,9 +126,14 @@ export function createFieldValidator(
     const validate = getValidator(field);
     if (!validate) return [];
     const run: SyncValidate = (value) => {
-      const result = validate(value);
-      if (!('then' in result)) return result;
-      result.catch(() => {}); // Zod also returns a promise if a callback throws.
+      try {
+        const result = validate(value);
+        if (!('then' in result)) return result;
+        result.catch(() => {}); // Zod also returns a promise if a callback throws.
+      } catch (error) {
+        // This is a fault of the schema, such as another library's schema nested in it.
+        if ((error as Error | undefined)?.name !== 'TypeError') throw error;
+      }
       onSkip?.(name);
       return undefined;
     };
@@ -153,12 +158,28 @@ const EXPECTS_DATE = /^date$|^(a )?Date\b/;
 
 const isAboutDate = (issue: object) => EXPECTS_DATE.test(String(Reflect.get(issue, 'expected')));
 
+/** Returns a copy of a value in which each string that `Date.toJSON` could have written is a `Date`. */
+function reviveDates(value: unknown): unknown {
+  return JSON.parse(JSON.stringify(value), (_, part) =>
+    // oxlint-disable-next-line no-restricted-globals -- This doesn't read the clock.
+    typeof part === 'string' && new Date(part).toJSON() === part ? new Date(part) : part,
+  );
+}
+
+/** Returns the first reason that a value is invalid, other than that a date arrived as a string. */
+function findIssue(value: unknown, validate: SyncValidate) {
+  const find = (input: unknown) => validate(input)?.issues?.find((issue) => !isAboutDate(issue));
+  const issue = find(value);
+  // The issue of a union doesn't say that it expected a date.
+  return issue && find(reviveDates(value)) && issue;
+}
+
 function validateField(body: object, name: string, validate: SyncValidate): object | string {
   const value = getOwn(body as Record<string, unknown>, name);
   try {
     if (value === undefined)
       return addDefault(body, name, validate) ?? `the body must have required properties ${name}`;
-    const issue = validate(value)?.issues?.find((found) => !isAboutDate(found));
+    const issue = findIssue(value, validate);
     if (!issue) return body;
     // Many clients encode a missing value as `null`.
     return (value === null && addDefault(body, name, validate)) || formatIssue(issue, [name]);
@@ -172,8 +193,10 @@ function validateField(body: object, name: string, validate: SyncValidate): obje
 function addDefault(body: object, name: string, validate: SyncValidate): object | undefined {
   const result = validate(undefined);
   if (!result || result.issues) return undefined;
-  // Like a value that was sent, the default must be JSON, because a service writes it to its log.
-  return result.value === undefined ? body : { ...body, [name]: copyJson(result.value) };
+  // A default that the schema rejects has passed through a transform, unlike a value that was sent.
+  if (result.value === undefined || validate(result.value)?.issues) return body;
+  // The default must be JSON, because a service writes it to its log.
+  return { ...body, [name]: copyJson(result.value) };
 }
 
 /** Formats a Standard Schema's issue, starting with the JSON pointer of the invalid value. */

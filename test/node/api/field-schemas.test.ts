@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { type } from 'arktype';
-import { defineProtocol, message, reply, request, Type } from 'maelstate';
+import { defineProtocol, Json, message, reply, request, Type } from 'maelstate';
 import { startNode } from 'maelstate/testing';
 import * as v from 'valibot';
 import { setup } from 'xstate';
@@ -36,6 +36,7 @@ const libraries = {
     withDefault: z.number().default(1),
     anything: z.unknown(),
     date: z.date(),
+    dateOrNumber: z.union([z.object({ at: z.date() }), z.number()]),
     item: z.object({ id: z.string().trim(), at: z.date() }),
     parsed: z.string().transform(Number),
   },
@@ -45,6 +46,7 @@ const libraries = {
     withDefault: v.optional(v.number(), 1),
     anything: v.any(),
     date: v.date(),
+    dateOrNumber: v.union([v.object({ at: v.date() }), v.number()]),
     item: v.object({ id: v.pipe(v.string(), v.trim()), at: v.date() }),
     parsed: v.pipe(v.string(), v.transform(Number)),
   },
@@ -54,6 +56,7 @@ const libraries = {
     withDefault: type('number').default(1),
     anything: type('unknown'),
     date: type('Date'),
+    dateOrNumber: type({ at: 'Date' }).or('number'),
     item: type({ id: 'string.trim', at: 'Date', '+': 'delete' }),
     parsed: type('string.numeric.parse'),
   },
@@ -73,6 +76,12 @@ describe.each(Object.entries(libraries))('a field with a schema from %s', (_, sc
 
   it.each(['numbers', 'anything', 'date'] as const)('is required if it accepts %s', (name) => {
     expect(receive(schemas[name], undefined)).toEqual(rejection('.*required properties x'));
+  });
+
+  it('accepts a date in a union', () => {
+    const x = { at: new Date(0).toJSON() };
+    expect(receive(schemas.dateOrNumber, x)).toEqual({ x });
+    expect(receive(schemas.dateOrNumber, true)).toEqual(rejection('/x '));
   });
 
   it('can be omitted or null if it is optional', () => {
@@ -117,6 +126,16 @@ it("a field's schema that coerces does not let another type through", () => {
 it("a field's default is JSON", () => {
   const schema = z.date().default(new Date(0));
   expect(receive(schema, undefined)).toEqual({ x: '1970-01-01T00:00:00.000Z' });
+});
+
+it("a field's default is not transformed", () => {
+  const schema = z.string().default('a,b');
+  const list = schema.transform((text) => text.split(','));
+  expect([undefined, null].map((x) => receive(list, x))).toStrictEqual([{}, { x: null }]);
+});
+
+it("a field accepts any value if its schema contains another library's", () => {
+  expect(receive(v.object({ data: Json as never }), { data: 1 })).toEqual({ x: { data: 1 } });
 });
 
 it('a field inside Type.Optional can be omitted', () => {
