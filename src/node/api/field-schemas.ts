@@ -3,17 +3,9 @@
 // Such a schema validates its field, but doesn't convert it. Programs rely on getting the value that
 // was sent: they store keys that the schema would strip, or parse the value themselves.
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import {
-  type TOptional,
-  type TProperties,
-  type TSchema,
-  type TUnknown,
-  type TUnsafe,
-  Type,
-} from 'typebox';
+import { type TOptional, type TProperties, type TSchema, type TUnknown, Type } from 'typebox';
 import { copyJson } from '../wire/json/copy-json.ts';
 import { getOwn } from '../wire/get-own.ts';
-import type { Json } from '../wire/json/json-value.ts';
 
 /** The result of ArkType's `optional()` and `default()`, which isn't a schema itself. */
 type ArkTypeProperty<S = StandardSchemaV1> = readonly [S, '?'] | readonly [S, '=', unknown];
@@ -27,46 +19,16 @@ type FieldInput<F> = F extends { '~optional': true }
       ? StandardSchemaV1.InferInput<F>
       : unknown;
 
-/** The value that replaces an omitted field. It includes `undefined` if there is no default. */
-type FieldDefault<F> = F extends StandardSchemaV1
-  ? StandardSchemaV1.InferOutput<F>
-  : F extends readonly [infer S, '=', unknown]
-    ? FieldInput<S>
-    : undefined;
-
-type ReplaceDates<T> = T extends Date
-  ? string
-  : T extends Json
-    ? T
-    : T extends object
-      ? { [K in keyof T]: ReplaceDates<T[K]> }
-      : T;
-
-type TypeBoxField<T> = undefined extends T ? TOptional<TUnsafe<NonNullable<T> | null>> : TUnsafe<T>;
-
 /**
- * TypeBox schemas with the types that a sender can use for the fields. They stay as loose as TypeBox
- * infers them, because programs send values such as a `Json[]` for `z.array(z.number())`.
+ * Marks the fields that can be omitted. The types stay as loose as TypeBox infers them, because
+ * programs cast the fields, and send values such as a `Json[]` for `z.array(z.number())`.
  */
-export type SentFields<P> = {
+export type TypedFields<P> = {
   [K in keyof P]: unknown extends FieldInput<P[K]>
     ? P[K]
     : undefined extends FieldInput<P[K]>
       ? TOptional<TUnknown>
       : P[K];
-};
-
-type WithDefault<T, Default> = undefined extends T
-  ? undefined extends Default
-    ? T
-    : Exclude<T, undefined> | Default
-  : T;
-
-/** TypeBox schemas with the types of the fields in an event. */
-export type ReceivedFields<P> = {
-  [K in keyof P]: unknown extends FieldInput<P[K]>
-    ? P[K]
-    : TypeBoxField<ReplaceDates<WithDefault<FieldInput<P[K]>, FieldDefault<P[K]>>>>;
 };
 
 type Validate = StandardSchemaV1.Props['validate'];

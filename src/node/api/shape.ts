@@ -6,9 +6,8 @@ import { formatInexactNumberError, getByJsonPointer } from '../wire/json/json-va
 import {
   createFieldValidator,
   formatIssue,
-  type ReceivedFields,
-  type SentFields,
   toTypeBoxFields,
+  type TypedFields,
 } from './field-schemas.ts';
 
 /**
@@ -28,15 +27,7 @@ export type ShapePayload<S extends Shape> =
   S extends StandardSchemaV1<unknown, infer Output>
     ? Output
     : S extends TProperties
-      ? StaticPayload<SentFields<S>>
-      : never;
-
-/** The payload type of a validated message. Unlike in `ShapePayload`, defaults have been added. */
-export type ReceivedPayload<S extends Shape> =
-  S extends StandardSchemaV1<unknown, infer Output>
-    ? Output
-    : S extends TProperties
-      ? StaticPayload<ReceivedFields<S>>
+      ? StaticPayload<TypedFields<S>>
       : never;
 
 type StaticPayload<P> = P extends TProperties ? Static<TObject<P>> : never;

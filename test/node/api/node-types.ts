@@ -170,42 +170,28 @@ node.createMachine({
 const fields = {
   ids: z.array(z.number()),
   hops: z.number().optional(),
-  times: z.number().default(1),
-  text: z.string().transform((text) => text.length),
-  count: z.coerce.number(),
-  item: z.object({ at: z.date(), data: z.json() }),
-  tags: v.array(v.string()),
   size: v.optional(v.number(), 1),
-  flag: arkType('boolean'),
   note: arkType('string').optional(),
   step: arkType('number').default(1),
-  key: Type.Optional(Type.String()),
 };
 const withFields = defineProtocol({
-  put: request(fields, { ids: fields.ids, hops: fields.hops, times: fields.times }),
+  put: request(fields, fields),
 });
 
-type IsSame<A, B> = [A, B] extends [B, A] ? true : false;
+const converted = {
+  at: z.date().optional(),
+  booking: z.object({ at: z.date() }),
+  kind: z.enum(['a', 'b']),
+  price: z.object({ cents: z.string().transform(Number) }),
+};
+const withConverted = defineProtocol({ put: request(converted) });
 
-export const hasFieldTypes: IsSame<
-  EventOf<typeof withFields, 'put'>['body'],
-  {
-    type: 'put';
-    msg_id: number;
-    ids: number[];
-    hops?: number | null;
-    times: number;
-    text: string;
-    count: number;
-    item: { at: string; data: Json };
-    tags: string[];
-    size: number;
-    flag: boolean;
-    note?: string | null;
-    step: number;
-    key?: string;
-  }
-> = true;
+export const castToOutput = ({ body }: EventOf<typeof withConverted, 'put'>) => [
+  body.at as Date,
+  body.kind === '',
+  body.booking as z.infer<typeof converted.booking>,
+  body.price as z.infer<typeof converted.price>,
+];
 
 const fieldNode = setup({ schemas: withFields, types: {} as NodeTypes<typeof withFields> });
 fieldNode.createMachine({ on: { put: { actions: reply(() => ({ ids: [1] })) } } });
