@@ -31,6 +31,13 @@ it.each([
   expect(messages.filter(bypassesHub)).toEqual([]);
 });
 
+it('gossip nodes keep their hub if the latency is ten times their staleness', async () => {
+  const test = { latency: 100, options: { staleness: 10 }, timeLimit: 20 };
+  const messages = await listMessages(10, { ...test, operations: writeSteadily(3).slice(0, 75) });
+  expect(messages).not.toEqual([]);
+  expect(messages.filter(bypassesHub)).toEqual([]);
+});
+
 it('gossip followers that only read send nothing during a stream of writes', async () => {
   const messages = await listMessages(1, { operations: writeSteadily(0) });
   expect(new Set(messages.map(({ src }) => src))).toEqual(new Set(['n0']));

@@ -1,6 +1,9 @@
 import type { GossipTiming } from '../timing.ts';
 
-/** How many probes a detector remembers. At `retryMs` apart, they span the longest timeout. */
+/**
+ * How many probes a detector remembers: half of them the oldest, which a slow peer acknowledges
+ * first, and half the newest, which show that a peer is fast again.
+ */
 const MAX_PROBES = 16;
 
 /**
@@ -32,7 +35,9 @@ export function createFailureDetector(now: number): FailureDetector {
 }
 
 export function recordProbe(detector: FailureDetector, probe: Probe): FailureDetector {
-  return { ...detector, probes: [...detector.probes, probe].slice(-MAX_PROBES) };
+  const probes = [...detector.probes, probe];
+  if (probes.length > MAX_PROBES) probes.splice(MAX_PROBES / 2, 1);
+  return { ...detector, probes };
 }
 
 /** Records a message from the peer that acknowledges this node's messages up to `ack`. */
