@@ -45,14 +45,14 @@ function updateLinks(
   const previous = new Map(before.peers.map((peer) => [peer.id, peer]));
   for (const peer of after.peers) {
     const id = getLinkId(peer.id);
-    const wasWanted = previous.get(peer.id)?.nodeWantsLink;
+    const known = previous.get(peer.id);
     previous.delete(peer.id);
-    if (wasWanted === undefined) {
+    if (!known) {
       const firstMessage = peer.id === update?.peer.id ? update.message : undefined;
       enqueue.spawnChild('link', { id, input: { ...createLinkInput(after, peer), firstMessage } });
-    } else if (wasWanted !== peer.nodeWantsLink) {
+    } else if (known.nodeWantsLink !== peer.nodeWantsLink) {
       enqueue.sendTo(id, { type: 'follow', follows: follows(after, peer) });
-      if (wasWanted) sendLeave(peer.id, enqueue);
+      if (known.nodeWantsLink) sendLeave(peer.id, enqueue);
     }
   }
   for (const { id, nodeWantsLink, status } of previous.values()) {
