@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { NodeDefinition } from 'maelstate';
 import { type Fault, simulate } from 'maelstate/testing';
+import { createMachine } from 'xstate';
 import broadcast from '../../../machines/broadcast/broadcast.ts';
 import gCounter from '../../../machines/g-counter/g-counter.ts';
 import registers from '../../../machines/txn-rw-register/txn-rw-register.ts';
@@ -14,7 +15,6 @@ import { runs } from '../../support/runs.ts';
 
 /** How long after the last change of the network an entry may still be missing. */
 const DEADLINE_SECONDS = 30;
-const WRITE_INTERVAL_SECONDS = 0.25;
 
 /** A change of the cluster. Links are written as `0-1` for both directions, or `0>1` for one. */
 interface Change {
@@ -36,6 +36,7 @@ interface Scenario {
   /** An idle cluster gets one write after each change. A steady stream of writes never pauses. */
   load: 'idle' | 'steady' | 'steady after the last change';
   hasDisks?: boolean;
+  isService?: boolean;
   latency?: number;
 }
 
@@ -76,6 +77,19 @@ const dataTypes: Record<string, DataType> = {
     countWrites: (reads: [string, number, number | null][], writer) => reads[writer]![2] ?? 0,
   },
 };
+
+const memory = () => ({ used: 0, limit: Infinity });
+
+/** Gives a node the input of a service, which also probes silent followers. */
+function toService(node: NodeDefinition): NodeDefinition {
+  const create: NodeDefinition['create'] = (options) => {
+    const program = node.create(options);
+    const { config, implementations } = program.machine as any;
+    const context = ({ input }: any) => config.context({ input: { ...input, memory } });
+    return { ...program, machine: createMachine({ ...config, context }, implementations) };
+  };
+  return Object.assign(Object.create(node), { create });
+}
 
 const range = (count: number) => Array.from({ length: count }, (_, index) => index);
 const toId = (node: number | string) => `n${node}`;
@@ -125,13 +139,15 @@ function findComponent({ nodeCount, dead = [] }: Scenario, broken: string[], ori
 async function findMissingWrites(scenario: Scenario, type: DataType): Promise<string[]> {
   const { nodeCount, writers, load, dead = [], hasDisks, latency = 20 } = scenario;
   const { schedule, broken, times, lastChange, end } = planFaults(scenario);
+  // A simulated disk syncs in one latency, and a client must finish a write before its next one.
+  const writeInterval = hasDisks && latency > 200 ? 0.5 : 0.25;
   const streamStart = load === 'steady' ? 0 : lastChange;
-  const streamLength = Math.floor((end - 1 - streamStart) / WRITE_INTERVAL_SECONDS);
+  const streamLength = Math.floor((end - 1 - streamStart) / writeInterval);
   // No write is sent to a node that is restarting.
   const writeTimes = (
     load === 'idle'
       ? times.map((time) => time + 0.5)
-      : range(streamLength).map((index) => streamStart + index * WRITE_INTERVAL_SECONDS)
+      : range(streamLength).map((index) => streamStart + index * writeInterval)
   ).filter((time) => !times.some((change) => Math.abs(time - change - 0.1) < 0.2));
   const readTime = lastChange + 1 + DEADLINE_SECONDS;
   const readers = range(nodeCount).filter((node) => !dead.includes(node));
@@ -145,7 +161,7 @@ async function findMissingWrites(scenario: Scenario, type: DataType): Promise<st
     .toSorted((a, b) => a.time - b.time);
 
   const { history } = await simulate({
-    node: type.node,
+    node: scenario.isService ? toService(type.node) : type.node,
     workload: type.workload,
     nodeCount,
     latency,
@@ -253,6 +269,7 @@ const generatedScenario = fc.integer({ min: 4, max: 6 }).chain((nodeCount) => {
       writers: someNodes(1, 3),
       load: fc.constantFrom<Scenario['load']>('idle', 'steady', 'steady after the last change'),
       hasDisks: fc.boolean(),
+      isService: fc.boolean(),
       latency: fc.constantFrom(0, 20, 100, 300),
     })
     .map(({ line, ...drawn }): Scenario => {
