@@ -69,6 +69,7 @@ function run(name: keyof typeof nodes, schedule: Fault[], test: Partial<Simulate
 const passes = [true, true, undefined];
 const untested = [true, 'unknown', 'untested'];
 const neverServes = ['unknown', 'unknown', 'no success'];
+const showsNothing = ['unknown', 'unknown', 'untested'];
 const diverges = [false, false, 'not converged'];
 
 describe('a test with noHeal', () => {
@@ -95,8 +96,10 @@ describe('a test with noHeal', () => {
     ['fixed leader', 'it dies', [kill('0', 5)], [false, false, 'no progress'], { rate: 200 }],
     ['fixed leader', 'a follower dies', [kill('2', 5)], passes, { rate: 200 }],
     ['leaderless', 'a node dies', [kill('2')], neverServes],
+    ['leaderless', 'most nodes die', [kill('012')], showsNothing],
     ['raft', 'two of five nodes die', [kill('01')], passes],
-    ['raft', 'its quorum dies early', [kill('01', 0.5)], untested, { nodeCount: 3, rate: 5 }],
+    ['raft', 'its quorum dies early', [kill('01', 1)], untested, { nodeCount: 3, rate: 5 }],
+    ['raft', 'its quorum dies at once', [kill('01', 0)], showsNothing, { nodeCount: 3 }],
     ['raft', 'a node dies before it bootstraps', [kill('0', 0)], neverServes, { latency: 50 }],
     [
       'raft',
