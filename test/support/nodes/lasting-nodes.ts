@@ -15,8 +15,8 @@ interface Step {
 }
 type Handler = (step: Step) => void;
 
-/** Creates a node from plain handlers. `tick` runs every 500 ms, and `push` is between nodes. */
-function createNode({ tick = () => {}, ...handlers }: Record<string, Handler>) {
+/** Creates a node from plain handlers. `tick` runs on a timer, and `push` is between nodes. */
+function createNode({ tick = () => {}, ...handlers }: Record<string, Handler>, tickMs = 500) {
   const run = (handler: Handler) =>
     enqueueActions((({ context, event: { type, src, body }, enqueue }: any) => {
       const data = JSON.parse(JSON.stringify(context.data));
@@ -33,7 +33,7 @@ function createNode({ tick = () => {}, ...handlers }: Record<string, Handler>) {
     context: ({ input }) => ({ ...(input as NodeInput), data: {} }),
     on: Object.fromEntries(types.map((type) => [type, { actions: run(handlers[type]!) }])),
     initial: 'up',
-    states: { up: { after: { 500: { target: 'up', reenter: true, actions: run(tick) } } } },
+    states: { up: { after: { [tickMs]: { target: 'up', reenter: true, actions: run(tick) } } } },
   });
 }
 
@@ -79,6 +79,47 @@ export const createCounterNode = (gossip: Gossip = {}) =>
   createGossipNode(gossip, (deltas) => ({ value: deltas.reduce((sum, delta) => sum + delta, 0) }));
 
 export const toStar: NonNullable<Gossip['to']> = ({ me, peers }) => (me === 'n0' ? peers : 'n0');
+
+/** Creates a set node that acknowledges a value only after n0 has it. */
+export function createHubWriteNode() {
+  return createNode({
+    topology: ({ ok }) => ok(),
+    read: ({ data, ok }) => ok({ messages: data.values ?? [] }),
+    broadcast: ({ src, body, send }) =>
+      send('n0', { type: 'push', state: { ...body, client: src } }),
+    push: ({ me, peers, data, src, body: { state }, send }) => {
+      (data.values ??= []).push(state.message);
+      if (me === 'n0') send(peers, { type: 'push', state: { ...state, origin: src } });
+      if (me === (state.origin ?? src))
+        send(state.client, { type: 'broadcast_ok', in_reply_to: state.msg_id });
+    },
+  });
+}
+
+/** Creates a set node that sends each value in its own message until each peer acknowledges it. */
+export function createResendingNode() {
+  return createNode(
+    {
+      topology: ({ ok }) => ok(),
+      read: ({ data, ok }) => ok({ messages: [...new Set(data.values)] }),
+      broadcast: ({ peers, data, body, ok }) => {
+        (data.values ??= []).push(body.message);
+        for (const peer of peers) (data[peer] ??= []).push(body.message);
+        ok();
+      },
+      push: ({ data, src, body: { state }, send }) => {
+        if (state.isAck) data[src] = data[src].filter((value: number) => value !== state.value);
+        else (data.values ??= []).push(state.value);
+        if (!state.isAck) send(src, { type: 'push', state: { ...state, isAck: true } });
+      },
+      tick: ({ peers, data, send }) => {
+        for (const peer of peers)
+          for (const value of data[peer] ?? []) send(peer, { type: 'push', state: { value } });
+      },
+    },
+    20,
+  );
+}
 
 /** Creates a lin-kv node in which only `leader` serves requests. The other nodes reject them. */
 export function createFixedLeaderNode(leader: string) {
