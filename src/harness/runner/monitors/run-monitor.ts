@@ -32,6 +32,7 @@ import { getReplyTimeoutMs } from '../worker.ts';
 import { UnresponsiveNodeDetector } from './unresponsive-node-detector.ts';
 import { LoopGuard } from './loop-guard.ts';
 import { MessageGrowthDetector } from './message-growth-detector.ts';
+import { isLasting, separates } from '../../faults/lasting-faults.ts';
 import { describeMessageLossCause } from '../../faults/message-loss.ts';
 
 interface MonitorContext {
@@ -93,7 +94,17 @@ export class RunMonitor {
   }
 
   installLoopGuard(network: Network): void {
-    network.addFault('nodes', this.#loops.disturb);
+    const { clock, options, schedule } = this.#context;
+    const lasting = schedule.filter((fault) => isLasting(fault, options));
+    network.addFault('nodes', (message, plan) => {
+      // A correct node keeps resending a growing backlog to a peer that never acknowledges it.
+      const isUnanswerable = lasting.some(
+        (fault) =>
+          separates(fault, message.src, message.dest) &&
+          this.#toWorkloadSeconds(clock.now()) >= fault.from,
+      );
+      if (!isUnanswerable) this.#loops.disturb(message, plan);
+    });
   }
 
   readonly recordWarning: ProtocolWarningHandler = (node, warning) => {

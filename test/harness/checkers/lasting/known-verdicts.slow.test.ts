@@ -5,6 +5,8 @@ import listAppend from '../../../../machines/txn-list-append/txn-list-append.ts'
 import {
   createCounterNode,
   createFixedLeaderNode,
+  createHubWriteNode,
+  createResendingNode,
   createSetNode,
   toStar,
 } from '../../../support/nodes/lasting-nodes.ts';
@@ -41,6 +43,8 @@ const nodes = {
   direct: ['broadcast', createSetNode({ relays: false })],
   silent: ['broadcast', createSetNode({ to: () => [] })],
   evicting: ['broadcast', createSetNode({ relays: false, evicts: true })],
+  'hub writes': ['broadcast', createHubWriteNode()],
+  resending: ['broadcast', createResendingNode()],
   counter: ['g-counter', createCounterNode()],
   'pn-counter': ['pn-counter', createCounterNode()],
   'direct counter': ['g-counter', createCounterNode({ relays: false })],
@@ -89,6 +93,10 @@ describe('a test with noHeal', () => {
     ['gossip', 'every node dies', [kill('01234')], untested],
     ['silent', 'its only peer dies', [kill('0')], untested, { nodeCount: 2 }],
     ['evicting', 'a node dies', [kill('0', 4)], diverges],
+    ['hub writes', 'its hub dies', [kill('0')], untested],
+    ['hub writes', 'a leaf dies', [kill('3')], passes],
+    ['resending', 'a peer dies', [kill('0')], passes, { nodeCount: 3, quietTime: 1 }],
+    ['resending', 'a peer stops sending', [cut('0>12')], passes, { nodeCount: 3, quietTime: 1 }],
     ['counter', 'it is split', [cut('01-234')], passes],
     ['pn-counter', 'it is split', [cut('01-234')], passes],
     ['direct counter', 'there is a bridge', [cut('01-34')], diverges],
