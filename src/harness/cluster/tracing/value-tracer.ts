@@ -62,8 +62,8 @@ interface TracedNode {
  * fields deliver values from what the nodes return in reads:
  *
  * 1. A field is rejected once it holds anything but an added value that its sender could have had.
- * 2. It is proven once it is the only possible source of a value that a node returns in a read, or
- *    forwards in the same field.
+ * 2. It is proven once it is the only possible source of a value that a node returns in a read.
+ *    Forwarding proves nothing, because two nodes can send the same counter or constant.
  * 3. If a read lacks a value that had arrived and that a later read returns, the field only
  *    announces values.
  * 4. If a read returns a value that no field delivered, or a proven field turns out to be wrong,
@@ -220,7 +220,7 @@ export class ValueTracer {
         return false;
       }
       if (isRequest) field.status = 'request';
-      else if (source && !source.seenIn) this.#recordForwarding(source, field);
+      else if (source && !source.seenIn) source.wasForwarded ||= field.status === 'proven';
       const isSeen = receiver !== undefined && holdings?.[receiver.index]?.seenIn === receiver.life;
       if (!isSeen) mentions.push({ key, field });
       return isSeen && source?.seenIn !== undefined;
@@ -235,14 +235,6 @@ export class ValueTracer {
     const { clients, nodes, services } = this.#roots;
     if (isService(dest)) return getChildField(services, String(jsonKey(key)).replaceAll(/\d/g, ''));
     return isClient(src) ? clients : nodes;
-  }
-
-  #recordForwarding(holding: Holding, field: Field): void {
-    if (field.status === 'possible') {
-      const [source, other] = holding.findSources();
-      if (source === field && !other) this.#prove(field);
-    }
-    holding.wasForwarded ||= field.status === 'proven';
   }
 
   #recordServiceRequest({ src, dest, body }: NetworkMessage, mentions: Mention[]): void {
@@ -301,11 +293,8 @@ export class ValueTracer {
     }
     const [source, other] = holding.findSources();
     if (!source) this.#hasHiddenChannel = true;
-    else if (!other && source.status === 'possible') this.#prove(source);
-  }
-
-  #prove(field: Field): void {
-    field.status = 'proven';
+    if (!source || other || source.status !== 'possible') return;
+    source.status = 'proven';
     this.#hasProvenField = true;
   }
 

@@ -48,6 +48,12 @@ it.each<[string, WireFormat, Fault[], string]>([
     'Value 6 never reached n2: the message that n1 sent to n2 at 1.10 s was lost (n1 → n2 was partitioned), and no other message carried it there',
   ],
   [
+    'a partition drops it, and later messages have an equal constant',
+    flood((value) => ({ value, version: 5 }), plain[1]),
+    [{ kind: 'partition', shape: 'one', from: 0, to: 0.5, cuts: { n1: ['n0'] } }],
+    'No read from n1, n2 included value 5. The "push" message that arrived at n2 from n1 at 1.20 s listed 5. Either the message was not handled, the value was dropped, or the message did not carry it',
+  ],
+  [
     'a node discards it',
     skip(flood(...plain), 'n2', 'push', plain[1]),
     [],
