@@ -187,6 +187,19 @@ it('the report and rerun keep a strict failure, even if an earlier version saved
   expect((await run('rerun')).status).toBe(1);
 });
 
+it('a report in an older format keeps the result of the control run when it is rebuilt', async () => {
+  writeFileSync(join(folder, 'kill.json'), '[{"kind":"kill","from":1,"to":1.5,"nodes":["n0"]}]');
+  const bin = join(root, 'bin/broadcast');
+  const { stdout } = await run(
+    `test -w broadcast --bin ${bin} --simulate --seed 1 --node-count 1 --time-limit 2 --rate 20 --schedule kill.json`,
+  );
+  expect(stdout).toContain('Without the kill of n0');
+  writeFileSync(join(folder, 'store/latest/report.html'), '<html data-edition="1">');
+  await run('report store/latest');
+  const [, packed = ''] = /id="report-data">([^<]+)/.exec(readLatest('report.html')) ?? [];
+  expect(String(gunzipSync(Buffer.from(packed, 'base64')))).toContain('Without the kill of n0');
+});
+
 it('the warning about instant services prints a command with latency and the same files', async () => {
   const warning = "requests couldn't overlap";
   const bin = join(root, 'machines/how-to/shared-counter.ts');
