@@ -1,5 +1,3 @@
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import type { Results } from '../../checkers/checker.ts';
 import { formatValidity } from '../../checkers/finding.ts';
 import { computeQuantiles } from '../../checkers/latencies.ts';
@@ -45,13 +43,16 @@ function listFigures(run: RunFolder): Record<string, string | undefined> {
 
 /** Returns the duration of each successful operation, in milliseconds. */
 function readOperationLatencies(run: RunFolder): number[] {
-  if (!existsSync(join(dirname(run.messagesFile), 'history.ndjson'))) return [];
   const tracker = new HistoryOperationTracker();
   const latencies: number[] = [];
-  for (const event of run.events()) {
-    const operation = tracker.add(event);
-    if (operation?.outcome === 'ok')
-      latencies.push((event.time - operation.invoked.time) / NANOSECONDS_PER_MS);
+  try {
+    for (const event of run.events()) {
+      const operation = tracker.add(event);
+      if (operation?.outcome === 'ok')
+        latencies.push((event.time - operation.invoked.time) / NANOSECONDS_PER_MS);
+    }
+  } catch {
+    return []; // The rest of a comparison works without a readable history.
   }
   return latencies;
 }

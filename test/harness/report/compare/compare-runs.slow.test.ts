@@ -90,6 +90,10 @@ describe('compareRuns', () => {
     ]);
     expect(summaryLines).toEqual([expect.stringMatching(/^A and B used real processes\./)]);
 
+    writeFileSync(join(old, 'history.ndjson'), '{"index":0,"ti');
+    const latencies = ['median operation latency', 'n/a', expect.stringMatching(/ ms$/)];
+    expect(compareRuns([old, real], String).figures).toContainEqual(latencies);
+
     rmSync(join(old, 'messages.ndjson'));
     const withoutJournal = compareRuns([old, real], String);
     expect(withoutJournal.figures).toContainEqual(['bytes per operation', 'n/a', perOperation]);
