@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getConvergenceMs } from './support/arrivals.mjs';
+import { listPropagationMs } from './support/arrivals.mjs';
 
 const onProcesses = process.argv.includes('--processes');
 const selectedNodes = process.argv.slice(2).filter((word) => !word.startsWith('--'));
@@ -49,7 +49,9 @@ function run(workload, options) {
   const read = (file) => readFileSync(join(folder, 'store/latest', file), 'utf8');
   try {
     const healing =
-      workload === 'g-set' || workload === 'broadcast' ? getConvergenceMs(read) : undefined;
+      workload === 'g-set' || workload === 'broadcast'
+        ? Math.max(...listPropagationMs(read))
+        : undefined;
     return { ...JSON.parse(read('results.json')), healing };
   } catch (error) {
     throw new Error(`lab ${command}: ${stderr}`, { cause: error });

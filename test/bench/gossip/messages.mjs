@@ -6,12 +6,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getConvergenceMs } from '../support/arrivals.mjs';
+import { listPropagationMs } from '../support/arrivals.mjs';
 import { median, printTable } from '../support/compare.mjs';
 
 const onProcesses = process.argv.includes('--processes');
 const SEEDS = onProcesses ? [1] : [1, 2, 3, 4, 5];
 const NODES = onProcesses ? ['broadcast'] : ['simple-gossip', 'delta-gossip', 'broadcast'];
+const TIME_COLUMNS = ['stable, median', 'maximum', 'at all nodes, median', 'maximum'];
 const cluster = '--node-count 25 --rate 100 --latency 100 --time-limit 20';
 const tests = {
   '25 nodes, --staleness 1600': `${cluster} -- --staleness 1600`,
@@ -27,7 +28,7 @@ const tests = {
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 const print = (text) => process.stdout.write(`${text}\n`);
 
-/** Runs a test, and returns its costs per operation and its propagation latencies. */
+/** Runs a test, and returns its costs per operation, stable latencies, and propagation times. */
 function run(node, options, seed) {
   const folder = mkdtempSync(join(tmpdir(), 'messages-'));
   const simulateFlag = onProcesses ? '' : ` --simulate`;
@@ -35,15 +36,13 @@ function run(node, options, seed) {
   execFileSync(path('../../../bin/lab'), command.split(' '), { cwd: folder, stdio: 'pipe' });
   const read = (file) => readFileSync(join(folder, 'store/latest', file), 'utf8');
   const { net, stats, workload } = JSON.parse(read('results.json'));
-  const healing = getConvergenceMs(read);
+  const propagation = listPropagationMs(read);
   rmSync(folder, { recursive: true });
   const latencies = workload['stable-latencies'];
   return {
     messages: net.servers['msgs-per-op'],
     bytes: net.servers.bytes / stats.count,
-    median: latencies['0.5'],
-    worst: latencies['1'],
-    healing,
+    times: [latencies['0.5'], latencies['1'], median(propagation), Math.max(...propagation)],
   };
 }
 
@@ -51,17 +50,16 @@ function run(node, options, seed) {
 function measure(node, options) {
   const runs = SEEDS.map((seed) => run(node, options, seed));
   const getMedian = (field) => median(runs.map((result) => result[field]));
-  const worst = Math.max(...runs.map(({ healing }) => healing));
+  const formatTime = (_, column) =>
+    `${median(runs.map(({ times }) => times[column])).toFixed(0)} ms`;
   return [
     getMedian('messages').toFixed(2),
     getMedian('bytes').toFixed(0),
-    `${getMedian('median')} ms`,
-    `${getMedian('worst')} ms`,
-    `≤ ${worst.toFixed(0)} ms`,
+    ...TIME_COLUMNS.map(formatTime),
   ];
 }
 
-const columns = ['messages/op', 'bytes/op', 'median', 'maximum', 'convergence time'];
+const columns = ['messages/op', 'bytes/op', ...TIME_COLUMNS];
 print(onProcesses ? 'On real processes' : `In simulated time, median of ${SEEDS.length} seeds`);
 printTable([['25 nodes', ...columns], ...NODES.map((node) => [node, ...measure(node, cluster)])]);
 print('');

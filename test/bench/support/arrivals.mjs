@@ -38,16 +38,16 @@ function getClientValue(body) {
 }
 
 /**
- * Returns the longest time that a value took to reach all nodes, in milliseconds. The time starts
+ * Returns the time that each value took to reach all nodes, in milliseconds. The time starts
  * when the value was added or when the last fault ended, whichever is later. Values that reached
  * their last node during a fault are excluded.
  *
  * @param read Reads a file in the run directory.
  */
-export function getConvergenceMs(read) {
+export function listPropagationMs(read) {
   const faults = JSON.parse(read('schedule.json'));
   const { loadBeganAt } = JSON.parse(read('run.json'));
-  const times = [...readArrivals(read('messages.ndjson')).values()].flatMap((arrival) => {
+  return [...readArrivals(read('messages.ndjson')).values()].flatMap((arrival) => {
     const [addedAt, last] = [arrival.bornAt, arrival.lastAt].map(
       (time) => (time - loadBeganAt) / 1e9,
     );
@@ -55,5 +55,4 @@ export function getConvergenceMs(read) {
     const healed = faults.map(({ to }) => to).filter((to) => to <= last);
     return [1000 * (last - Math.max(addedAt, ...healed))];
   });
-  return Math.max(...times);
 }
