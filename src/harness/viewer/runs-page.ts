@@ -89,7 +89,7 @@ function findWorkloadOrPlaceholder(name: string): Workload {
   try {
     return findWorkload(name);
   } catch {
-    return { ...findWorkload('echo'), name }; // It has no options of its own.
+    return { ...findWorkload('echo'), name }; // echo adds no options.
   }
 }
 

@@ -4,7 +4,7 @@ import type { Field } from './message-fields.ts';
 /** The period from one start of a node until it is killed. */
 export interface Life {
   isInitialized: boolean;
-  /** The node has answered a read that should include every value that it had before this time. */
+  /** The node has replied to a read that should include every value that it had before this time. */
   readUntil: Nanoseconds;
 }
 
@@ -32,7 +32,7 @@ export interface Sighting {
 
 const NEVER: Sighting = { time: -Infinity };
 
-/** What is known about one value at one node. */
+/** The evidence about one value at one node. */
 export class Holding {
   readonly arrivals: Arrival[] = [];
   /** When a client first and last added the value to the node or read it there. */

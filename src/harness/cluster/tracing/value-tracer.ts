@@ -11,7 +11,7 @@ import { createField, type Field, forEachPart, getChildField } from './message-f
 const MAX_IN_FLIGHT = 100_000;
 
 /**
- * A read can lack a value that arrived this much earlier, because handlers can run concurrently,
+ * A read can omit a value that arrived this much earlier, because handlers can run concurrently,
  * and because a node with a disk can wait for a sync.
  */
 const HANDLING_TIME: Nanoseconds = 5e6;
@@ -33,7 +33,7 @@ export interface Mention {
   field: Field;
 }
 
-/** What a run shows about one value at one node. */
+/** The times at which one node had one value. */
 export interface Presence {
   /** When the node first had the value, or `Infinity` if nothing shows that it ever did. */
   firstAt: Nanoseconds;
@@ -43,7 +43,7 @@ export interface Presence {
   messageId: number | undefined;
   /** The last time at which the node is known to have had the value, or `-Infinity`. */
   lastAt: Nanoseconds;
-  /** Whether a read lacked the value after `lastAt`, without a restart in between. */
+  /** Whether a read omitted the value after `lastAt`, without a restart in between. */
   wasForgotten: boolean;
 }
 
@@ -64,12 +64,12 @@ interface TracedNode {
  * 1. A field is rejected once it holds anything but an added value that its sender could have had.
  * 2. It is proven once it is the only possible source of a value that a node returns in a read.
  *    Forwarding proves nothing, because two nodes can send the same counter or constant.
- * 3. If a read lacks a value that had arrived and that a later read returns, the field only
+ * 3. If a read omits a value that had arrived and that a later read returns, the field only
  *    announces values.
  * 4. If a read returns a value that no field delivered, or a proven field turns out to be wrong,
  *    the nodes have a channel that is hidden from the tracer. From then on, only reads count.
  *
- * A value that a node never returns says nothing about a field. That loss is the bug to explain.
+ * A value that a node never returns is no evidence on a field. That loss is the bug to explain.
  */
 export class ValueTracer {
   readonly #options: TracerOptions;
@@ -205,7 +205,7 @@ export class ValueTracer {
     };
   }
 
-  /** Judges each field of a message, and returns the values that no client has seen at the receiver. */
+  /** Checks each field of a message, and returns the values that no client has seen at the receiver. */
   #findMentions({ src, dest, body }: NetworkMessage, receiver: TracedNode | undefined): Mention[] {
     const sender = this.#nodes.get(src);
     const { isAdded, ignoredKeys } = this.#options;

@@ -29,7 +29,7 @@ export interface Holder {
   lastAt: Microseconds;
   /** The ID of the message that delivered the value at `firstAt`, if that is known. */
   messageId: number | undefined;
-  /** Whether a read lacked the value after `lastAt`, without a restart in between. */
+  /** Whether a read omitted the value after `lastAt`, without a restart in between. */
   wasForgotten: boolean;
 }
 

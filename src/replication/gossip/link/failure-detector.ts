@@ -13,7 +13,7 @@ const MAX_PROBES = 16;
 interface Probe {
   seq: number;
   sentAt: number;
-  /** A peer responds to a request at once, so its response measures the round-trip time. */
+  /** A peer responds to a request immediately, so its response measures the round-trip time. */
   isRequest: boolean;
 }
 

@@ -11,7 +11,7 @@ import type { EndpointId } from 'maelstate';
  * so entries cross any connected network.
  */
 
-/** What a node knows about a peer to which it has a link. */
+/** The state of a peer to which the node has a link. */
 export interface Peer {
   id: EndpointId;
   /** A peer is `untested` until it responds or times out for the first time. */
@@ -85,7 +85,7 @@ export function planRoutes(
 /**
  * Returns the first earlier node that responds or is worth trying. The first node is always worth
  * trying. So is the second if no node responds, because otherwise the death of the first node would
- * make all nodes contact each other at once.
+ * make all nodes contact each other at the same time.
  */
 function selectHub(nodeId: EndpointId, others: readonly Peer[]): Peer | undefined {
   const hasContact = others.some(({ status }) => status === 'responding');

@@ -4,7 +4,7 @@ import type { LinkInput } from '../link/link-state.ts';
 import type { GossipBody } from '../messages.ts';
 import { isSameList, type Peer, planRoutes, precedes, type Routes } from './plan-routes.ts';
 
-/** What a node has just learned about a peer. */
+/** The new state of one peer. */
 interface PeerUpdate {
   peer: Peer;
   /** The message that it came from, which a new link processes first. */
