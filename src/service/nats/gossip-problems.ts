@@ -8,7 +8,7 @@ const REPORT_TIMEOUT_MS = 1000;
 export const GOSSIP_BACKUP_ADVICE =
   'A gossip service has no backup files. Stop one node and copy its data directory instead. See the guide "Operate a gossip service".';
 
-/** Explains which nodes refuse a gossip node's messages, or returns `undefined` if none does. */
+/** Explains which nodes reject a gossip node's messages, or returns `undefined` if none does. */
 export function describeRefusal(node: string, reports: readonly NodeReport[]): string | undefined {
   const refusing = reports.filter(({ gossip }) => gossip && !gossip.members.includes(node));
   if (refusing.length === 0) return undefined;
@@ -22,7 +22,7 @@ export function describeRefusal(node: string, reports: readonly NodeReport[]): s
 
 /**
  * Returns a function that logs each change of the nodes that a gossip node doesn't reach. At startup
- * and after each change, it also asks the other nodes whether they refuse this one.
+ * and after each change, it also checks whether the other nodes reject this node's messages.
  */
 export function createGossipLogger(wire: NatsTransport, log: Log) {
   let loggedUnreached: string | undefined;

@@ -551,7 +551,7 @@ function checkSet(steps: Step[]) {
 }
 const finalRead = (process: number, values: number[]) => read(values, { ...final, process });
 
-it('the set checker does not say that a value reached all nodes if a final read lacks it', () => {
+it('the set checker does not report that a value reached all nodes if a final read omits it', () => {
   const reads = [finalRead(3, [1]), finalRead(1, [1]), finalRead(2, [1, 2])];
   expect(checkSet([add(1), ['add', 2, 'info'], ...reads]).success).toBe(
     'The only value reached all 3 nodes; 1 unacknowledged value did not',

@@ -128,7 +128,7 @@ export class AnomalyDescriber {
       : undefined;
   }
 
-  /** Returns the messages that sends reported at the anomaly's offset, and those that polls did. */
+  /** Returns the sent messages and the polled messages at the anomaly's offset. */
   #splitByReport({ key, messages, offsets: [offset] = [] }: LogAnomaly) {
     const reports = this.#getReports(key);
     return {

@@ -42,7 +42,7 @@ export interface ValuePath {
   missingFrom: string[];
   /** Whether a last read contained the string form of the value, such as `"3"` for `3`. */
   isText: boolean;
-  /** Whether a node can be assumed to lack the value unless a carrier arrived there. */
+  /** Whether the value is known to be missing from each node that no carrier reached. */
   canProveAbsence: boolean;
 }
 

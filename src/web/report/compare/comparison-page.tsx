@@ -25,7 +25,7 @@ const NODE_HEIGHT = 48;
 
 const RUN_LABELS = ['A', 'B'] as const;
 
-/** Shows the costs of two runs, and then their messages up to the first one that differs. */
+/** Shows the costs of two runs, and then their messages up to the first difference. */
 export function ComparisonPage({ data }: { data: Comparison }) {
   const { figures, summaryLines, runs, divergedAt, others: otherRuns } = data;
   const [view, setView] = useState(() => getInitialRange(data));
