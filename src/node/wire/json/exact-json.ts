@@ -68,11 +68,14 @@ const MAY_LOSE_PRECISION = new RegExp(
   String.raw`\d${'[\\d.]'.repeat(15)}|${NUMBER_START}\d[\d.]*[eE][+-]?\d{3}`,
 );
 
+/** Detects JSON that may contain an unsafe integer. */
+const MAY_HAVE_LARGE_INTEGER = new RegExp('\\d'.repeat(16));
+
 /**
- * Detects JSON that may contain a number that other languages distinguish from its double value,
- * such as `1.0`.
+ * Detects JSON that may contain an integer that is written as a float, such as `1.0`. It looks
+ * behind for the digits, because a search that starts at every number is several times slower.
  */
-const MAY_NEED_EXACT_TEXT = new RegExp(String.raw`${'\\d'.repeat(16)}|${NUMBER_START}\d+[.eE]`);
+const MAY_HAVE_FLOAT = new RegExp(String.raw`[.eE](?<=${NUMBER_START}\d+.)`);
 
 /** Matches a valid JSON number. */
 const NUMBER = new RegExp(`^${NUMBER_SOURCE}$`);
@@ -82,7 +85,8 @@ const NUMBER = new RegExp(`^${NUMBER_SOURCE}$`);
  * float, such as `1.0`.
  */
 export function parseExact(text: string): unknown {
-  return parseMarked(text, MAY_NEED_EXACT_TEXT.test(text) ? markTokens(text, toExactText) : text);
+  const mayNeedMarks = MAY_HAVE_LARGE_INTEGER.test(text) || MAY_HAVE_FLOAT.test(text);
+  return parseMarked(text, mayNeedMarks ? markTokens(text, toExactText) : text);
 }
 
 /**
