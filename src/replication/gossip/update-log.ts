@@ -12,7 +12,7 @@ import type { GossipBody } from './messages.ts';
 export function selectNewRanges(context: GossipContext, { news = [] }: GossipBody): EntryRange[] {
   const { ahead, origin } = context;
   const ranges = news.filter((range) => range.upTo > ahead.count(range.origin));
-  const values = ranges.flatMap((range) => (ahead.reaches(range) ? [] : range.values));
+  const values = ranges.filter((range) => !ahead.reaches(range)).flatMap((range) => range.values);
   if (values.length === 0) return ranges;
   const contiguous = ranges.filter((range) => ahead.reaches(range));
   if (!ahead.ignoresDuplicates) return contiguous;

@@ -146,22 +146,22 @@ export function receiveGossip(state: LinkState, body: GossipBody, log: Replicate
       ? { ...state, received: seq, isPeerVersionUnknown: true, owesSyncResponse: true }
       : state;
   }
+  const now = state.now();
   const next = {
     ...state,
     acknowledged: Math.max(state.acknowledged, ack),
     tries: 0,
-    detector: recordAck(state.detector, ack, state.now()),
-    // Progress restarts the acknowledgment timeout for the messages that are still in flight.
-    ...(isProgress && { entriesSentAt: state.now() }),
-    ...(news && {
-      assumedVersion: advanceVersion(state.assumedVersion, news),
-      owesAck: true,
-      entriesReceivedAt: state.now(),
-      // A response to this node's version vector is off schedule, so it doesn't count as a
-      // broadcast.
-      ...(state.acknowledged >= state.versionSeq && { broadcastReceivedAt: state.now() }),
-    }),
+    detector: recordAck(state.detector, ack, now),
   };
+  // Progress restarts the acknowledgment timeout for the messages that are still in flight.
+  if (isProgress) next.entriesSentAt = now;
+  if (news) {
+    next.assumedVersion = advanceVersion(state.assumedVersion, news);
+    next.owesAck = true;
+    next.entriesReceivedAt = now;
+    // A response to this node's version vector is off schedule, so it doesn't count as a broadcast.
+    if (state.acknowledged >= state.versionSeq) next.broadcastReceivedAt = now;
+  }
   if (seq <= state.received && !state.isPeerVersionUnknown) return next;
   // The peer's version vector identifies every missing entry, so earlier losses no longer matter.
   if (has) {
@@ -173,7 +173,7 @@ export function receiveGossip(state: LinkState, body: GossipBody, log: Replicate
       hasMore: false,
     };
     // The response to a retry is a probe, or this node would never notice that it isn't heard.
-    const response = { seq: state.sent + 1, sentAt: state.now(), isRequest: false };
+    const response = { seq: state.sent + 1, sentAt: now, isRequest: false };
     const detector = ask && !isProgress ? recordProbe(next.detector, response) : next.detector;
     return { ...next, ...synced, detector, log, owesSyncResponse: ask };
   }
@@ -243,24 +243,23 @@ export function composeGossip(
   const assumedVersion = advanceVersion(state.assumedVersion, news);
   const hasMore = news.length > 0 && log.since(assumedVersion, 1).length > 0;
   const ask = contents.ask || hasMore;
-  // A hub acknowledges with every broadcast, so don't restart the timeout while one is pending.
-  const entriesSentAt = isUpstream && hasUnacknowledgedEntries(state) ? state.entriesSentAt : now();
+  const next = { ...state, sent: seq, owesSyncResponse: false, owesAck: false, owesReport: false };
+  if (news.length > 0) {
+    next.assumedVersion = assumedVersion;
+    next.hasMore = hasMore;
+    next.entriesSeq = seq;
+    // A hub acknowledges with every broadcast, so don't restart the timeout while one is pending.
+    if (!isUpstream || !hasUnacknowledgedEntries(state)) next.entriesSentAt = now();
+  }
+  if (ask || contents.has) next.versionSeq = seq;
+  if (contents.ask) {
+    next.isPeerVersionUnknown = true;
+    next.tries++;
+    next.syncRequestedAt = now();
+    next.detector = recordProbe(state.detector, { seq, sentAt: now(), isRequest: true });
+  }
   return {
-    state: {
-      ...state,
-      ...(news.length > 0 && { assumedVersion, hasMore, entriesSeq: seq, entriesSentAt }),
-      ...((ask || contents.has) && { versionSeq: seq }),
-      ...(contents.ask && {
-        isPeerVersionUnknown: true,
-        tries: state.tries + 1,
-        syncRequestedAt: now(),
-        detector: recordProbe(state.detector, { seq, sentAt: now(), isRequest: true }),
-      }),
-      sent: seq,
-      owesSyncResponse: false,
-      owesAck: false,
-      owesReport: false,
-    },
+    state: next,
     body: {
       type: 'gossip',
       seq,

@@ -91,7 +91,7 @@ export const link = setup({
     isPeerVersionKnown: ({ context }) => !context.isPeerVersionUnknown,
     hasSyncRequest: ({ context }) => context.owesSyncResponse,
     hasUnsentEntries: ({ context }) => hasUnsentEntries(context),
-    isBatchDue: ({ context }) => hasUnsentEntries(context) && getSendTime(context) <= context.now(),
+    isBatchDue: ({ context }) => getSendTime(context) <= context.now() && hasUnsentEntries(context),
     isAwaitingAck: ({ context }) => hasUnacknowledgedEntries(context),
     owesAck: ({ context }) => context.owesAck,
     owesReport: ({ context }) => context.owesReport,
