@@ -34,7 +34,7 @@ const NEVER: Sighting = { time: -Infinity };
 
 /** The evidence about one value at one node. */
 export class Holding {
-  readonly arrivals: Arrival[] = [];
+  arrivals: readonly Arrival[] = [];
   /** When a client first and last added the value to the node or read it there. */
   firstSeenAt: Nanoseconds = Infinity;
   lastSeen = NEVER;
@@ -50,10 +50,14 @@ export class Holding {
   }
 
   addArrival(field: Field, life: Life, messageId: number, time: Nanoseconds): void {
-    const latest = { lastAt: time, isAfterInit: life.isInitialized };
-    const earlier = this.arrivals.find((other) => other.field === field && other.life === life);
-    if (earlier) Object.assign(earlier, latest);
-    else this.arrivals.push({ field, life, messageId, firstAt: time, ...latest });
+    let arrival = this.arrivals.find((other) => other.field === field && other.life === life);
+    if (!arrival) {
+      arrival = { field, life, messageId, firstAt: time, lastAt: time, isAfterInit: false };
+      // Most values arrive once, and `push` would reserve space for 16 more arrivals.
+      this.arrivals = this.arrivals.concat(arrival);
+    }
+    arrival.lastAt = time;
+    arrival.isAfterInit = life.isInitialized;
   }
 
   /** Returns whether the value has arrived during this life in the same field or in a proven one. */
@@ -66,9 +70,11 @@ export class Holding {
 
   /** Returns the fields that can have delivered a value that no client has seen at the node yet. */
   findSources(): Field[] {
-    const sources = this.arrivals.filter(
-      ({ field, life, lastAt }) => mayDeliver(field) && lastAt >= life.readUntil,
-    );
-    return [...new Set(sources.map(({ field }) => field))];
+    const sources: Field[] = [];
+    for (const { field, life, lastAt } of this.arrivals) {
+      if (mayDeliver(field) && lastAt >= life.readUntil && !sources.includes(field))
+        sources.push(field);
+    }
+    return sources;
   }
 }

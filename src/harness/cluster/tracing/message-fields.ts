@@ -35,6 +35,14 @@ export function getChildField({ children }: Field, name: unknown): Field {
   );
 }
 
+/** Returns how many elements at the start of two lists are identical. */
+export function countCommonPrefix(a: readonly unknown[], b: readonly unknown[]): number {
+  const limit = Math.min(a.length, b.length);
+  let count = 0;
+  while (count < limit && a[count] === b[count]) count++;
+  return count;
+}
+
 /**
  * Visits each part of a body, at any depth, whose field is not rejected.
  *
@@ -56,7 +64,8 @@ export function forEachPart(
     const isSettled = field.status !== 'rejected' && part !== undefined && visit(field, part);
     if (typeof part !== 'object' || part === null) return isSettled;
     if (!Array.isArray(part)) {
-      for (const [name, child] of Object.entries(part)) {
+      for (const name of Object.keys(part)) {
+        const child = (part as Record<string, unknown>)[name];
         if (/\d/.test(name)) walkMapEntry(field, name, child);
         else walk(getChildField(field, name), child);
       }
@@ -68,9 +77,7 @@ export function forEachPart(
     return false;
   };
   const walkList = (elements: Field, list: readonly unknown[]): void => {
-    const limit = Math.min(list.length, settled.length);
-    let count = 0;
-    while (count < limit && list[count] === settled[count]) count++;
+    let count = countCommonPrefix(list, settled);
     for (let index = count; index < list.length; index++)
       if (walk(elements, list[index], true) && index === count) settled[count++] = list[index];
   };

@@ -5,7 +5,13 @@ import { isClient, type NetworkMessage } from '../network/network.ts';
 import { isService } from '../services/services.ts';
 import type { Nanoseconds } from '../time/clock.ts';
 import { type Arrival, Holding, type Life, mayDeliver, type Sighting } from './holding.ts';
-import { createField, type Field, forEachPart, getChildField } from './message-fields.ts';
+import {
+  countCommonPrefix,
+  createField,
+  type Field,
+  forEachPart,
+  getChildField,
+} from './message-fields.ts';
 
 /** Maximum number of undelivered messages to remember, because lost messages never arrive. */
 const MAX_IN_FLIGHT = 100_000;
@@ -187,7 +193,7 @@ export class ValueTracer {
       ({ field, life, firstAt }) =>
         this.isProven(field) && (seenIn !== undefined || wasForwarded || firstAt >= life.readUntil),
     );
-    const [first] = deliveries;
+    const first = deliveries[0];
     const firstAt = Math.min(first?.firstAt ?? Infinity, holding.firstSeenAt);
     const isDelivery = first?.firstAt === firstAt;
     // An announcement can precede the delivery, but without a delivery it may have been the value.
@@ -195,7 +201,8 @@ export class ValueTracer {
       time < firstAt && (field.status === 'possible' || (!first && field.status === 'announces'));
     const isKnown = firstAt < Infinity ? isDelivery : this.canProveAbsence;
     const last = deliveries.findLast((arrival) => arrival.firstAt > lastSeen.time);
-    const [lastAt, lastLife] = last ? [last.firstAt, last.life] : [lastSeen.time, seenIn];
+    const lastAt = last ? last.firstAt : lastSeen.time;
+    const lastLife = last ? last.life : seenIn;
     return {
       firstAt,
       isExact: isKnown && !arrivals.some(mayBeEarlier),
@@ -267,12 +274,12 @@ export class ValueTracer {
   /** Most reads extend the previous one. They share its sighting, and only their new part is walked. */
   #recordRead(node: TracedNode, list: readonly unknown[], time: Nanoseconds): void {
     const { life, lastRead } = node;
-    const extendsLast = lastRead?.list.every((element, index) => element === list[index]);
-    const { list: repeated = [], sighting = { time } } = (extendsLast && lastRead) || {};
+    const extendsLast = lastRead && countCommonPrefix(lastRead.list, list) === lastRead.list.length;
+    const sighting = extendsLast ? lastRead.sighting : { time };
     sighting.time = time;
     node.lastRead = { list, sighting };
-    for (const element of list.slice(repeated.length)) {
-      const key = jsonKey(element);
+    for (let index = extendsLast ? lastRead.list.length : 0; index < list.length; index++) {
+      const key = jsonKey(list[index]);
       if (!this.#getHolding(node, key) && !this.#options.isAdded(key)) {
         node.lastRead = undefined;
         continue;
@@ -291,9 +298,10 @@ export class ValueTracer {
       const isUnrefuted = field.status === 'possible' || field.status === 'proven';
       if (isUnrefuted && firstAt < life.readUntil) this.#refute(field, 'announces');
     }
-    const [source, other] = holding.findSources();
-    if (!source) this.#hasHiddenChannel = true;
-    if (!source || other || source.status !== 'possible') return;
+    const sources = holding.findSources();
+    if (sources.length === 0) this.#hasHiddenChannel = true;
+    const source = sources.length === 1 ? sources[0] : undefined;
+    if (source?.status !== 'possible') return;
     source.status = 'proven';
     this.#hasProvenField = true;
   }
