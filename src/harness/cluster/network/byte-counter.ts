@@ -18,7 +18,7 @@ export class ByteCounter {
       typeof type === 'string' && (this.#byType.size < MAX_TYPES || this.#byType.has(type));
     const counts = getOrAdd(this.#byType, hasOwnEntry ? type : OTHER_TYPES, createCounts);
     counts['msg-count']++;
-    counts.bytes += measureJson(body);
+    counts.bytes += measureBody(body);
   }
 
   result(): ByteCounts {
@@ -32,47 +32,30 @@ export class ByteCounter {
 
 const createCounts = () => ({ 'msg-count': 0, bytes: 0 });
 
-/** Deeper values are serialized, so that the walk can't overflow the stack. */
-const MAX_DEPTH = 100;
-
-/** Matches a character that doesn't take exactly one byte in a JSON string. */
-const WIDE_CHARACTER = /[^ !#-[\]-~]/;
-
 /**
- * Returns the length of a value's compact JSON in UTF-8 bytes, or 0 if JSON omits the value. It runs
- * for every message, so it serializes only the parts that it can't simply count.
+ * Returns the length of a body's compact JSON in UTF-8 bytes. Full-state gossip sends long lists of
+ * integers, and counting their digits is several times faster than serializing them.
  */
-function measureJson(value: unknown, depth = MAX_DEPTH): number {
-  if (typeof value === 'number' && value >= 0 && Number.isSafeInteger(value)) {
-    let digits = 1;
-    for (let limit = 10; value >= limit; limit *= 10) digits++;
-    return digits;
+function measureBody(body: Body): number {
+  const rest = { ...body };
+  let bytes = 0;
+  for (const name of Object.keys(body)) {
+    const part = body[name];
+    const itemBytes = Array.isArray(part) ? measureIntegers(part) : undefined;
+    if (itemBytes === undefined) continue;
+    bytes += itemBytes;
+    rest[name] = [];
   }
-  if (typeof value === 'string' && !WIDE_CHARACTER.test(value)) return value.length + 2;
-  if (typeof value === 'object' && value !== null && depth > 0) {
-    if (Array.isArray(value)) return measureArray(value, depth - 1);
-    if (!('toJSON' in value)) return measureObject(value as Record<string, unknown>, depth - 1);
-  }
-  return Buffer.byteLength(stringifyExact(value) ?? '');
+  return bytes + Buffer.byteLength(stringifyExact(rest));
 }
 
-/** Each item is followed by a comma or by the closing bracket. */
-function measureArray(items: readonly unknown[], depth: number): number {
-  let bytes = 1;
-  for (let index = 0; index < items.length; index++)
-    bytes += (measureJson(items[index], depth) || 'null'.length) + 1;
-  return Math.max(bytes, '[]'.length);
-}
-
-/** Each property has a colon, and is followed by a comma or by the closing brace. */
-function measureObject(object: Record<string, unknown>, depth: number): number {
-  let bytes = 1;
-  for (const key of Object.keys(object)) {
-    const valueBytes = measureJson(object[key], depth);
-    if (valueBytes > 0) bytes += measureKey(key) + valueBytes + 2;
+/** Counts the digits and commas of a list. Returns `undefined` if it has other characters. */
+function measureIntegers(items: readonly unknown[]): number | undefined {
+  let bytes = Math.max(0, items.length - 1);
+  for (const item of items) {
+    if (typeof item !== 'number' || item < 0 || !Number.isSafeInteger(item)) return undefined;
+    bytes++;
+    for (let limit = 10; item >= limit; limit *= 10) bytes++;
   }
-  return Math.max(bytes, '{}'.length);
+  return bytes;
 }
-
-const measureKey = (key: string) =>
-  WIDE_CHARACTER.test(key) ? Buffer.byteLength(JSON.stringify(key)) : key.length + 2;

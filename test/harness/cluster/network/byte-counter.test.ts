@@ -14,8 +14,8 @@ function count(...bodies: unknown[]) {
 it("a body's size is the UTF-8 length of its compact JSON", () => {
   const values = fc.anything({ stringUnit: 'binary', withDate: true, withNullPrototype: true });
   fc.assert(
-    fc.property(values, fc.string(), fc.maxSafeNat(), (value, text, number) => {
-      const body = { type: 'gossip', value, [text]: [text, number] };
+    fc.property(values, fc.string(), fc.array(fc.maxSafeNat()), (value, text, numbers) => {
+      const body = { type: 'gossip', value, numbers, [text]: [text, ...numbers] };
       expect(count(body).bytes).toBe(new TextEncoder().encode(JSON.stringify(body)).length);
     }),
     { numRuns: runs(500) },
@@ -25,6 +25,7 @@ it("a body's size is the UTF-8 length of its compact JSON", () => {
 it.each([
   '{"type":"é","日本":["😀","\\"\\\\\\n\\u0000","\\ud800"]}',
   '{"type":"a","numbers":[0,9,10,99,100,-1,0.5,1.0,9007199254740991,12345678901234567890]}',
+  '{"type":"a","known":[0,9,10,99,100,9007199254740991],"none":[],"__proto__":[1000]}',
   `{"type":"a","deep":${'['.repeat(300)}${']'.repeat(300)},"empty":{}}`,
 ])('%s is counted as the node wrote it', (text) => {
   expect(count(parseExact(text)).bytes).toBe(Buffer.byteLength(text));
