@@ -44,11 +44,13 @@ export function listTransitions({ transitions, always }: AnyStateNode): AnyTrans
  * of built-in actions and guards. It can't see inside a function, such as an `enqueueActions` callback.
  */
 export function listParts(machine: AnyStateMachine): MachinePart[] {
-  return listStates(machine.root).flatMap((state) => [
-    ...listActions(state).flatMap((action) => resolvePart('actions', action, state)),
-    ...listTransitions(state).flatMap(({ guard }) => resolvePart('guards', guard, state)),
-    ...[state.config.invoke ?? []].flat().flatMap(({ src }) => resolvePart('actors', src, state)),
-  ]);
+  const parts: MachinePart[] = [];
+  for (const state of listStates(machine.root)) {
+    for (const action of listActions(state)) addPart(parts, 'actions', action, state);
+    for (const { guard } of listTransitions(state)) addPart(parts, 'guards', guard, state);
+    for (const { src } of [state.config.invoke ?? []].flat()) addPart(parts, 'actors', src, state);
+  }
+  return parts;
 }
 
 /** Returns the items in all action lists of a state and its transitions. */
@@ -63,24 +65,22 @@ export function listActions(state: AnyStateNode): unknown[] {
 }
 
 /** @param outer the implementations that enclose the reference, because a guard can name itself */
-function resolvePart(
+function addPart(
+  parts: MachinePart[],
   kind: ImplementationKind,
   reference: unknown,
   state: AnyStateNode,
   outer: readonly unknown[] = [],
-): MachinePart[] {
-  if (!reference) return [];
+): void {
+  if (!reference) return;
   const hasParams = typeof reference === 'object' && kind !== 'actors';
   const type = hasParams ? (reference as { type?: unknown }).type : reference;
   const name = typeof type === 'string' ? type : undefined;
   const implementation = name === undefined ? reference : state.machine.implementations[kind][name];
-  if (outer.includes(implementation)) return [];
-  return [
-    { kind, state, name, implementation, isArgument: outer.length > 0 },
-    ...listArguments(kind, implementation).flatMap(([argumentKind, argument]) =>
-      resolvePart(argumentKind, argument, state, [...outer, implementation]),
-    ),
-  ];
+  if (outer.includes(implementation)) return;
+  parts.push({ kind, state, name, implementation, isArgument: outer.length > 0 });
+  for (const [argumentKind, argument] of listArguments(kind, implementation))
+    addPart(parts, argumentKind, argument, state, [...outer, implementation]);
 }
 
 function listArguments(kind: ImplementationKind, code: unknown): [ImplementationKind, unknown][] {
