@@ -33,7 +33,11 @@ const anyValueSchema = Type.Refine(
 function isSerializable(value: unknown, levels = MAX_DEPTH): boolean {
   if (typeof value !== 'object' || value === null) return value !== Infinity && value !== -Infinity;
   const children: unknown[] = Array.isArray(value) ? value : Object.values(value);
-  return levels > 0 && children.every((child) => isSerializable(child, levels - 1));
+  if (levels === 0) return false;
+  // Most of a history is reads that return long lists of numbers, so these get a fast path.
+  return (
+    children.every(Number.isFinite) || children.every((child) => isSerializable(child, levels - 1))
+  );
 }
 
 const eventSchema = Schema.Compile(
