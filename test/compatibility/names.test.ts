@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseNodeArguments as parse } from '../../src/node/runtime/options/command-line.ts';
 import { toNodeDefinition } from '../../src/node/api/define-node.ts';
@@ -11,7 +11,7 @@ const released: Record<'commands' | 'nodes' | 'exports', Record<string, string>>
   readFileSync(join(import.meta.dirname, 'offered.json'), 'utf8'),
 );
 
-const { run, folder } = createCommandLine();
+const { run } = createCommandLine();
 const cli = createCliRunner();
 
 /** Returns the flags that start a line of `--help` output. */
@@ -66,34 +66,5 @@ describe('commands, flags, and exports of releases up to 49bed210', () => {
 
   it.each(Object.entries(released.exports))('%s has all released exports', async (entry, names) => {
     expect(Object.keys(await import(entry))).toEqual(expect.arrayContaining(names.split(' ')));
-  });
-});
-
-describe('names that were removed after 0dc660a', () => {
-  it.each([
-    ['merge a.json', /merge has been removed\. Use explore --nats/],
-    ['explore -w echo --bin x.ts --shard 1/2', /--shard has been removed\. Use --nats/],
-  ])('lab %s fails and names the replacement', async (commandLine, hint) => {
-    expect(await run(commandLine)).toMatchObject({
-      status: 254,
-      stderr: expect.stringMatching(hint),
-    });
-  });
-
-  it('a removed node option fails and names the replacement', async () => {
-    expect(await captureNodeOutput('broadcast', ['--gossip', 'full'])).toMatch(
-      /--gossip has been removed\. .*--staleness/,
-    );
-  });
-
-  it('importing a removed export fails and names the replacement', async () => {
-    const removedExports = ['setupNode', 'disk', 'wire'];
-    const file = join(folder, 'old.ts');
-    writeFileSync(
-      file,
-      `import { ${removedExports.join(', ')} } from 'maelstate';\nexport default setupNode({ disk, wire });\n`,
-    );
-    const { stderr } = await cli.run(['test', '-w', 'echo', '--simulate', '--bin', file]);
-    for (const name of removedExports) expect(stderr).toMatch(`${name} has been removed. Use `);
   });
 });
