@@ -154,7 +154,7 @@ export function restoreBackup(
   const snapshot = isBackup ? migrated.snapshot : restore?.(migrated);
   if (snapshot === undefined) {
     throw new UsageError(
-      `${file} is a node's log file, but this build of ${kind} can restore only backups. Rebuild the service with the current version of maelstate. First check maelstate's test/compatibility/upgrade-development-build.md for large keys and stored error classes.`,
+      `${file} is a node's log file, but this build of ${kind} can restore only backups. Rebuild the service with the current version of maelstate. First check test/compatibility/upgrade-development-build.md in the maelstate repository for large keys and stored error classes.`,
     );
   }
   const directory = getNodeDirectory(dataDir, nodeId);
