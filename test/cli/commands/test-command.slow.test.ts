@@ -34,6 +34,9 @@ it.concurrent('maelstate test reports VALID and saves the run when the nodes are
   expect(results).toMatchObject({ 'valid?': true, stats: { 'valid?': true } });
   const lines = readRunFile('sound', 'history.ndjson').trimEnd().split('\n');
   expect(lines).toHaveLength(2 * results.stats.count);
+  // As in Maelstrom, the first client gets two turns in a row.
+  const invocations = lines.map((line) => JSON.parse(line)).filter(({ type }) => type === 'invoke');
+  expect(invocations.map(({ process }) => process).join('')).toContain('001');
   expect(readdirSync(join(latest, 'node-logs')).toSorted()).toEqual(['n0.log', 'n1.log', 'n2.log']);
 });
 
