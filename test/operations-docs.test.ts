@@ -75,8 +75,9 @@ test('the configuration reference lists exactly the MAELSTATE_ and NATS_ variabl
   expect(documented).toEqual(findAll(source, variable));
 });
 
-test('every message that the troubleshooting guide quotes occurs in the source', () => {
-  const messages = parseCodeBlocks(read('docs/how-to/troubleshooting.md'))
+test('every message that the troubleshooting guides quote occurs in the source', () => {
+  const messages = ['docs/how-to/troubleshooting.md', 'docs/how-to/operations/troubleshooting.md']
+    .flatMap((page) => parseCodeBlocks(read(page)))
     .filter(({ language }) => language === 'log')
     .flatMap(({ text }) => text.split('\n'));
   // Join string literals that continue on the next line.

@@ -10,7 +10,7 @@ import {
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
 
-/** The growth that limits.md allows, in characters. */
+/** The growth that service-limits.md allows, in characters. */
 const LIMIT = 4_000_000;
 
 /** The service estimates sizes, so the bounds have constant factors. */
