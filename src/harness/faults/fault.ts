@@ -1,4 +1,5 @@
 import { type Static, type TObject, type TSchema, Type } from 'typebox';
+import { toCanonicalJson } from '../../node/wire/json/canonical-json.ts';
 import type { FaultDefinition } from './fault-definition.ts';
 import { clockFault } from './kinds/clock.ts';
 import { duplicateFault } from './kinds/duplicate.ts';
@@ -63,6 +64,20 @@ const definitionsByKind = new Map<string, FaultDefinition>(
 
 export function getFaultDefinition(kind: FaultKind): FaultDefinition {
   return definitionsByKind.get(kind) as FaultDefinition;
+}
+
+/**
+ * Sorts faults into an order that depends only on their contents. The nemesis sets its timers in
+ * this order, so a fault ends before a later one starts at the same time.
+ */
+export function sortFaults(faults: readonly Fault[]): Fault[] {
+  return faults.toSorted(
+    (a, b) =>
+      a.from - b.from ||
+      faultKinds.indexOf(a.kind) - faultKinds.indexOf(b.kind) ||
+      a.to - b.to ||
+      (toCanonicalJson(a) < toCanonicalJson(b) ? -1 : 1),
+  );
 }
 
 type UnionToIntersection<U> = (U extends unknown ? (member: U) => void : never) extends (
