@@ -40,3 +40,25 @@ it('a kill that starts when another ends keeps the node down', async () => {
   const atTwoSeconds = history.filter(({ process, time }) => process === 'nemesis' && time === 2e9);
   expect([...new Set(atTwoSeconds.map(({ f }) => f))]).toEqual(['stop-kill', 'start-kill']);
 });
+
+const getWarnings = async (schedule: Fault[]) =>
+  (await run(schedule)).results.summary!.flatMap(([label, text]) =>
+    label === 'warning' ? text : [],
+  );
+
+it('a partition after the time limit is reported, without advice to run again', async () => {
+  const cuts = { n0: ['n1'] };
+  const { summary } = await run([{ kind: 'partition', from: 1000, to: 3000, shape: 'link', cuts }]);
+  expect(summary).toContain(
+    'The partition fault at 1000 s never started, because the time limit is 4 s',
+  );
+  expect(summary).not.toContain('again');
+});
+
+it('one warning covers the faults at or after the time limit, none of which starts', async () => {
+  const schedule = [8, 7, 6, 5, 4].map((from) => kill(from, from + 1));
+  expect(await getWarnings(schedule)).toEqual([
+    'The kill fault at 4 s, kill fault at 5 s, kill fault at 6 s and 2 more never started, because the time limit is 4 s',
+  ]);
+  expect((await run(schedule)).history.filter(({ process }) => process === 'nemesis')).toEqual([]);
+});
