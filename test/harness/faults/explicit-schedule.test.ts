@@ -62,3 +62,22 @@ it('one warning covers the faults at or after the time limit, none of which star
   ]);
   expect((await run(schedule)).history.filter(({ process }) => process === 'nemesis')).toEqual([]);
 });
+
+const messages = [{ src: 'n0', dest: 'n1', nth: 1 }];
+
+it.each([
+  [{}, 0, ['The loss fault at 1 s dropped nothing. Set "probability" or "messages"']],
+  [
+    { probability: 1, messages },
+    1,
+    ['The loss fault at 1 s ignored "probability", because "messages" is also set'],
+  ],
+  [{ probability: 1e-9 }, 0, []],
+  [{ messages }, 1, []],
+])('a loss entry with the fields %j drops %i messages', async (fields, count, warnings) => {
+  const schedule: Fault[] = [{ kind: 'loss', from: 1, to: 3, ...fields }];
+  const { results, summary } = await run(schedule);
+  expect(results.nemesis?.affected).toEqual({ loss: count });
+  expect(summary).not.toContain('undefined');
+  expect(await getWarnings(schedule)).toEqual(warnings);
+});

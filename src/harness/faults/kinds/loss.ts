@@ -38,7 +38,7 @@ export const lossFault = defineFault({
       recordDrop(message, nth);
     });
   },
-  describe: ({ probability: dropProbability, messages = [] }) =>
+  describe: ({ probability: dropProbability = 0, messages = [] }) =>
     messages.length === 0
       ? `probability ${dropProbability}`
       : messages.map(({ src, dest, nth }) => `${src} → ${dest}, message ${nth}`).join('; '),
