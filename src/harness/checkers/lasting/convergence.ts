@@ -36,6 +36,8 @@ export interface ConvergenceCheck {
   recordRead(read: NodeValue): void;
   /** Returns whether the survivors had any data for their component to agree on. */
   hasData(survivors: readonly EndpointId[]): boolean;
+  /** Returns whether valid final reads equal the initial value, although the survivors changed it. */
+  looksUnchanged?(reads: readonly NodeValue[], survivors: readonly EndpointId[]): boolean;
   /** @param reads The component's final reads, of which there is at least one. */
   findDivergences(
     reads: readonly NodeValue[],
@@ -120,13 +122,12 @@ export class CounterConvergence implements ConvergenceCheck {
     );
   }
 
+  looksUnchanged(reads: readonly NodeValue[], survivors: readonly EndpointId[]): boolean {
+    return reads.every(({ value }) => value === 0) && this.#splitAdds(survivors).required !== 0;
+  }
+
   *findDivergences(reads: readonly NodeValue[], survivors: readonly EndpointId[]) {
-    let required = 0;
-    const optional: number[] = [];
-    for (const { node, delta, isAcknowledged } of this.#adds) {
-      if (isAcknowledged && survivors.includes(node)) required += delta;
-      else optional.push(delta);
-    }
+    const { required, optional } = this.#splitAdds(survivors);
     const sums = computeSubsetSums(required, optional);
     const highest = reads.reduce((a, b) => (Number(b.value) > Number(a.value) ? b : a));
 
@@ -146,5 +147,16 @@ export class CounterConvergence implements ConvergenceCheck {
         yield { sentence, nodes: [node], sources: [] };
       }
     }
+  }
+
+  /** Returns the sum of the adds that a component must include, and the other adds. */
+  #splitAdds(survivors: readonly EndpointId[]) {
+    let required = 0;
+    const optional: number[] = [];
+    for (const { node, delta, isAcknowledged } of this.#adds) {
+      if (isAcknowledged && survivors.includes(node)) required += delta;
+      else optional.push(delta);
+    }
+    return { required, optional };
   }
 }

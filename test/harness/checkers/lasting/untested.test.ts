@@ -58,3 +58,12 @@ it.each<[string, boolean | 'unknown', Step[]]>([
 ])('a majority that %s has the strict verdict %s', (_name, verdict, steps) => {
   expect(check(steps)).toBe(verdict);
 });
+
+it.each<[string, boolean | 'unknown', Step[]]>([
+  ['only with the add of a dead node', 'unknown', [[2, 'ok', -3], 'fault', [0, 'ok', 3]]],
+  ['only with an indeterminate add', 'unknown', ['fault', [1, 'info', -3], [0, 'ok', 3]]],
+  ['with the required adds alone', true, [[2, 'ok', 5], 'fault', [0, 'ok', 3], [1, 'ok', -3]]],
+  ['with no choice of adds', false, ['fault', [0, 'ok', 3]]],
+])('a final value of 0 that is right %s has the strict verdict %s', (_name, verdict, steps) => {
+  expect(check(steps, 0)).toBe(verdict);
+});
