@@ -9,6 +9,7 @@ import { buildTopology } from '../cluster/network/topologies.ts';
 import { lastingKinds } from '../faults/lasting-faults.ts';
 import { formatWordList } from '../utils/format.ts';
 import { builtInWorkloads } from '../workloads/built-in.ts';
+import type { Settings } from '../workloads/generators/settings.ts';
 import type { OperationSource } from '../workloads/workload.ts';
 import {
   getNodeForProcess,
@@ -37,9 +38,13 @@ export function findNoHealConflict(options: TestOptions): string | undefined {
     return `needs a client for every node. Set --concurrency to ${nodeCount} or more`;
   if (killWhen === 'replicated')
     return 'cannot be combined with --kill-when replicated. It already allows a killed node to lose values that no other node has';
-  if (settings.maxStaleness !== undefined)
-    return 'cannot be combined with --max-staleness, because a node that is cut off stays stale';
-  return undefined;
+  return findNoHealSettingsConflict(settings);
+}
+
+/** Returns why a `--no-heal` history can't be checked with these settings, if it can't. */
+export function findNoHealSettingsConflict({ maxStaleness }: Settings): string | undefined {
+  if (maxStaleness === undefined) return undefined;
+  return 'cannot be combined with --max-staleness, because a node that is cut off stays stale';
 }
 
 /** Returns what the checker needs to know about a `--no-heal` test before its first operation. */

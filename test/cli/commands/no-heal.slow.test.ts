@@ -39,6 +39,14 @@ describe('--no-heal', () => {
     },
   );
 
+  it('check rejects --max-staleness, as test does', async () => {
+    await run(`test ${cluster} --simulate ${writeSchedule('pause', ['n1'])}`);
+    for (const file of ['store/latest', 'store/latest/history.edn']) {
+      const { status, stderr } = await run(`check ${file} --max-staleness 5000`);
+      expect([status, stderr]).toEqual([254, expect.stringContaining('recorded with --no-heal')]);
+    }
+  });
+
   it('keeps a real process paused until the test ends', async () => {
     const { status, stdout } = await run(
       `test ${cluster} --topology line ${writeSchedule('pause', ['n1'])}`,
