@@ -1,6 +1,9 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
+import { recordRun } from '../../../src/harness/report/recording/record-run.ts';
+import { openRunFolder } from '../../../src/harness/report/run-folder.ts';
+import { countMissingOverTime } from '../../../src/web/report/charts/missing-values.ts';
 import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
 
@@ -36,6 +39,22 @@ describe('--no-heal', () => {
       for (const command of [...checks, 'check store/latest', 'rerun'])
         statuses.push((await run(command)).status);
       expect(statuses).toEqual(statuses.map(() => status));
+    },
+  );
+
+  it.each([
+    ['total', false],
+    ['line', true],
+  ])(
+    'the convergence chart ends above 0 only after a failure: %s topology',
+    async (topology, fails) => {
+      const test = await run(
+        `test ${cluster} --simulate --topology ${topology} ${writeSchedule('kill', ['n1'])}`,
+      );
+      const { values } = recordRun(openRunFolder(join(folder, 'store/latest')));
+      const { missingCounts } = countMissingOverTime(values!.list, 4);
+      expect([test.status === 1, missingCounts.at(-1)! > 0]).toEqual([fails, fails]);
+      expect(Math.max(...missingCounts)).toBeGreaterThan(0);
     },
   );
 

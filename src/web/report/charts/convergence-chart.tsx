@@ -26,9 +26,10 @@ export function ConvergenceChart({ values }: { values: readonly RecordedValue[] 
     },
     [values, end],
   );
+  const scope = values[0]?.owedTo ? " that a node's component must have" : '';
   return (
     <TimeChart
-      title="Convergence: missing acknowledged values, summed over all nodes"
+      title={`Convergence: missing acknowledged values${scope}, summed over all nodes`}
       height={150}
       content={content}
     />

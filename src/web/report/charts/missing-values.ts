@@ -2,7 +2,7 @@ import { type RecordedValue, toSeconds } from '../../../harness/report/report-da
 
 /**
  * Counts, over time, the (value, node) pairs for which the value was acknowledged but the node has
- * not received it yet.
+ * not received it yet. A node that doesn't have to get the value isn't counted.
  *
  * Each change produces two points with the same time, so the result plots as a step function. `end`
  * and the returned times are in seconds.
@@ -11,9 +11,9 @@ export function countMissingOverTime(
   values: readonly RecordedValue[],
   end: number,
 ): { times: number[]; missingCounts: number[] } {
-  const changes = values.flatMap(({ invokedAt, endedAt, outcome, delays }) => {
+  const changes = values.flatMap(({ invokedAt, endedAt, outcome, delays, owedTo }) => {
     if (outcome !== 'ok' || endedAt === null) return [];
-    return delays.flatMap((delay) => {
+    return (owedTo?.map((node) => delays[node] ?? null) ?? delays).flatMap((delay) => {
       const receivedAt = delay === null ? Infinity : invokedAt + delay;
       return receivedAt <= endedAt
         ? []
