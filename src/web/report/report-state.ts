@@ -83,7 +83,13 @@ export function useReportState(data: ReportData): ReportState {
       from: toSeconds(from),
       to: toSeconds(to as number),
     };
-    return getInitialMessageRange(table, span, innerWidth, failureRange || undefined);
+    return getInitialMessageRange(
+      table,
+      data.run.nodes.length,
+      span,
+      innerWidth,
+      failureRange || undefined,
+    );
   }, [data, table, span]);
   const [view, setView] = useState(initialView);
   const [value, setValue] = useState<number | undefined>(undefined);

@@ -1,5 +1,5 @@
 import { type ReportData, toSeconds } from '../../harness/report/report-data.ts';
-import type { MessageTable } from '../shared/space-time/message-table.ts';
+import { isClientMessage, type MessageTable } from '../shared/space-time/message-table.ts';
 import { type TimeRange, padTimeRange, clampTimeRange } from '../shared/time-range.ts';
 
 /** Maximum number of messages in the initial view. */
@@ -7,27 +7,43 @@ const MAX_INITIAL_MESSAGES = 400;
 /** Horizontal space per message in the initial view, in pixels. */
 const PIXELS_PER_MESSAGE = 3;
 
+/** In clusters with more nodes than this, client messages are initially hidden. */
+const MAX_NODES_WITH_CLIENTS = 8;
+
 /** Time to show after a failure, as a fraction of the time shown before it. */
 const TRAILING_FRACTION = 0.15;
 
+/** Returns whether the message diagram opens with client messages. It does if it has no others. */
+export function showsClientsInitially(table: MessageTable, nodeCount: number): boolean {
+  return (
+    nodeCount <= MAX_NODES_WITH_CLIENTS ||
+    table.list.every((message) => message.sentAt < 0 || isClientMessage(message))
+  );
+}
+
 /**
  * Returns the initial time range of the message diagram: the messages leading up to the failure, or
- * the first messages of the workload if nothing failed.
+ * the first messages of the workload if nothing failed. Only the messages that are shown count.
  *
  * @param width The window width in pixels.
  * @param failureRange When the failure occurred.
  */
 export function getInitialMessageRange(
   table: MessageTable,
+  nodeCount: number,
   span: TimeRange,
   width: number,
   failureRange?: TimeRange,
 ): TimeRange {
   const count = Math.min(MAX_INITIAL_MESSAGES, Math.round(width / PIXELS_PER_MESSAGE));
-  const times = table.list.map(({ sentAt }) => sentAt);
+  const shown = showsClientsInitially(table, nodeCount)
+    ? table.list
+    : table.list.filter((message) => !isClientMessage(message));
+  const times = shown.map(({ sentAt }) => sentAt);
   if (failureRange) {
     const lastIndex = times.findLastIndex((sentAt) => sentAt <= failureRange.to);
-    const from = times[Math.max(0, lastIndex - count / 2)] ?? failureRange.from;
+    const from =
+      lastIndex < 0 ? failureRange.from : times[Math.max(0, lastIndex - Math.round(count / 2))]!;
     return clampTimeRange(
       { from, to: failureRange.to + TRAILING_FRACTION * (failureRange.to - from) },
       span,
@@ -37,10 +53,10 @@ export function getInitialMessageRange(
     0,
     times.findIndex((sentAt) => sentAt >= 0),
   );
-  return clampTimeRange(
-    { from: times[firstIndex] ?? 0, to: times[firstIndex + count] ?? times.at(-1) ?? 1 },
-    span,
-  );
+  // A large cluster can send all of these messages in one instant.
+  const firstArrival = shown[firstIndex]?.arrivedAt[0] ?? 0;
+  const to = Math.max(times[firstIndex + count] ?? times.at(-1) ?? 1, firstArrival);
+  return clampTimeRange({ from: times[firstIndex] ?? 0, to }, span);
 }
 
 /** Minimum time range of the charts, in seconds. */

@@ -5,12 +5,10 @@ import type { DiagramMessage } from '../../shared/space-time/message-table.ts';
 import { MessageBrowser } from '../../shared/space-time/message-browser.tsx';
 import { Crosshair } from '../charts/crosshair.tsx';
 import { useReport } from '../report-state.ts';
+import { showsClientsInitially } from '../time-ranges.ts';
 import { carriesNewValue, buildValueMarks } from '../propagation/propagation.ts';
 import { TimeFilter, ValueFilter } from './message-filters.tsx';
 import { buildFaultBands } from './build-message-table.ts';
-
-/** In clusters with more nodes than this, client messages are initially hidden. */
-const MAX_NODES_WITH_CLIENTS = 8;
 
 /**
  * Shows the run's messages and faults. If a value is selected, shows only the messages that carried
@@ -36,7 +34,7 @@ export function MessagesSection() {
       <MessageBrowser
         table={table}
         nodes={run.nodes}
-        showsClientsInitially={run.nodes.length <= MAX_NODES_WITH_CLIENTS}
+        showsClientsInitially={showsClientsInitially(table, run.nodes.length)}
         range={view}
         bounds={bounds}
         onRangeChange={setView}
