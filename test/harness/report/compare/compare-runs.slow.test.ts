@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { compareRuns } from '../../../../src/harness/report/compare/compare-runs.ts';
 import { createCliRunner } from '../../../support/processes/cli-runner.ts';
+import { broadcastBin } from '../../../support/processes/node-process.ts';
 
 const cli = createCliRunner();
 const gossip = readFileSync(
@@ -54,6 +55,24 @@ describe('compareRuns', () => {
     expect(compareRuns([before, slower], String).summaryLines.at(-1)).toMatch(
       /^The runs used different options: latency \(0 ms in A, 10 ms in B\)/,
     );
+  });
+
+  it("lists the node's arguments, --strict, and schedules that differ", async () => {
+    const runWith = async (to: number, ...flags: string[]) => {
+      const schedule = [{ kind: 'pause', from: 0, to, nodes: ['n0'] }];
+      writeFileSync(join(cli.folder, 'faults.json'), JSON.stringify(schedule));
+      const test = `test -w broadcast --bin ${broadcastBin} --simulate --time-limit 1 --seed 5`;
+      await cli.run([...test.split(' '), '--schedule', 'faults.json', ...flags]);
+      return realpathSync(join(cli.folder, 'store/latest'));
+    };
+    const first = await runWith(0.5);
+    const second = await runWith(0.8, '--strict', '--', '--staleness', '300');
+    expect(compareRuns([first, second], String).options).toEqual([
+      ['schedule', '1 (specified explicitly)', 'other entries'],
+      ['strict', 'false', 'true'],
+      ['node arguments', 'none', '--staleness 300'],
+    ]);
+    expect(compareRuns([second, second], String).options).toEqual([]);
   });
 
   it('compares the costs of real processes and of a run that was saved without bytes', async () => {
