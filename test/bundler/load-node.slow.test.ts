@@ -49,6 +49,11 @@ const invalidModules = [
   ['throws.ts', "\nthrow new Error('oh');\nexport default 1;", /Error: oh\n.*throws\.ts:2/],
   ['nothing.ts', "import './b.ts'; export default 5;", /resolve '\.\/b\.ts' in nothing\.ts/],
   ['absent.ts', "import 'absent'; export default 5;", /resolve 'absent' in absent\.ts/],
+  [
+    'used.ts',
+    "import { a } from 'absent'; export default a;",
+    /^(?![^]*player)[^]*resolve 'absent'/,
+  ],
   ['waiting.ts', 'export default await 1;', /Top-level await/],
   [
     'script.js',
