@@ -16,7 +16,7 @@ const subject = ['-w', workload, '--bin', join(customDirectory, 'lock-node.ts'),
 describe('a custom workload module', () => {
   it('can be run, saved, and checked again', async () => {
     const { status, stdout } = await run(['test', ...subject, '--simulate'], 'sound');
-    expect(stdout).toMatch(/objects {2}1 checked, 0 not linearizable[^]*results {2}store\/lock\//);
+    expect(stdout).toMatch(/objects {2}1 checked\n[^]*results {2}store\/lock\//);
     expect(status).toBe(0);
     const saved = 'store/latest/history.ndjson';
     const check = await run(['check', '-w', workload, saved, '--json'], 'sound');

@@ -35,7 +35,7 @@ const cases: Case[] = [
   ['kafka', 'log', 'skips', 1, /int-poll-skip {2}/],
   ['kafka', 'log', 'invents', 1, /Message 99999 /],
   ['kafka', 'log', 'races', 1, /inconsistent-offsets|lost-write|unseen/],
-  ['lin-kv', 'registers', 'none', 0, /objects {2}\d+ checked, 0 not linearizable/],
+  ['lin-kv', 'registers', 'none', 0, /objects {2}\d+ checked\n/],
   ['lin-kv', 'registers', 'lww', 1, /not linearizable {2}.*: key \d[^]* cannot be linearized/],
   ['lin-kv', 'registers', 'stale', 1, /not linearizable {2}.*: key \d[^]* cannot be linearized/],
   ['lin-kv', 'registers', 'null-reads', 1, /not linearizable {2}.*: key 0/],

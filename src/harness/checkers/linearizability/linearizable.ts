@@ -113,7 +113,7 @@ function checkHistory(
       ),
       failures,
     },
-    summary: [['objects', `${verdicts.length} checked, ${failures.length} not linearizable`]],
+    summary: [['objects', `${verdicts.length} checked`]],
   };
 }
 
