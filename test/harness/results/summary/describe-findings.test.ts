@@ -53,6 +53,51 @@ describe('getRunVerdict', () => {
   });
 });
 
+describe('the rows of missing values', () => {
+  const getRows = (...findings: Suspicion[]) =>
+    buildShortFindingRows({ findings }, 'maelstrom').map(([, text]) => text);
+  const createLost = (count: number, describeValue: (value: number) => Evidence) => {
+    const finding = new Suspicion('lost', 'Values are missing.');
+    for (let value = 0; value < count; value++) finding.add({ value, ...describeValue(value) });
+    return finding;
+  };
+
+  it('give the location of a sample for the sample only', () => {
+    expect(getRows(createLost(9, (value) => ({ node: value < 8 ? 'n1' : 'n2' })))).toEqual([
+      'Values are missing: 0, 1, 2, 3, 4, 5, 6, 7 at n1 and 1 more',
+    ]);
+  });
+
+  it('have one example of explanations that differ only in their numbers', () => {
+    const causes = ['0 never reached n1', '1 never reached n1, n2', '2 was ignored'];
+    expect(getRows(createLost(3, (value) => ({ precededBy: [causes[value]!] })))).toEqual([
+      'Values are missing: 0, 1, 2\n0 never reached n1\n2 was ignored',
+    ]);
+  });
+
+  it('omit the warning about values that are not replicated if others are lost', () => {
+    const hidden = new Suspicion('hidden', 'Values are not replicated.', true);
+    hidden.add({ value: 9 });
+    expect(getRows(hidden)).toHaveLength(1);
+    expect(
+      getRows(
+        createLost(1, () => ({})),
+        hidden,
+      ),
+    ).toEqual(['Values are missing: 0']);
+  });
+
+  it('omit the staleness, which does not cover lost values', () => {
+    const getLabels = (values: number[]) => checkSteps(read(values)).summary?.map(([name]) => name);
+    expect([getLabels([1, 2]), getLabels([1])]).toEqual([['values', 'staleness'], ['values']]);
+  });
+
+  it('call a value lost only if no final read returns it', () => {
+    const { reason } = getRunVerdict(checkSteps(read([1]), read([])), 'maelstrom');
+    expect(reason).toBe('2 values were missing from the last read: 1 and 2');
+  });
+});
+
 describe('a finding that quotes a huge value', () => {
   const huge = 'x'.repeat(15_000);
 
