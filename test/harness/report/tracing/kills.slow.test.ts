@@ -65,6 +65,6 @@ it('the diagnosis does not blame a kill that waited for replication until its fa
 it('the diagnosis gives a period for a kill that may have waited for replication', async () => {
   const { causes } = await traceFormat(flood(...plain), { ...cluster, operations, schedule });
   expect(causes).toEqual([
-    'Value 7 was lost in a crash: n0 received it but was killed between 1.00 s and 2.00 s',
+    'Value 7 was not restored after a restart: n0 received it but was killed between 1.00 s and 2.00 s',
   ]);
 });
