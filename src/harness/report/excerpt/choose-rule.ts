@@ -12,17 +12,16 @@ import { createMissingValueRule } from './missing-value-rule.ts';
 const MAX_FAILURE_TRAFFIC = 6;
 
 /** Returns the rule that chooses the messages for a finding, or `undefined` if none applies. */
-export function chooseRule(
-  finding: Finding,
-  { options, results }: SavedRunRecord,
-): ExcerptRule | undefined {
+export function chooseRule(finding: Finding, run: SavedRunRecord): ExcerptRule | undefined {
+  const { options, results } = run;
   const [evidence = {}] = finding.evidence;
   const { isMissingValue, isDelay } = getFindingTraits(finding.type);
   const { adding, departures } = resolveTestWorkload(options);
   if (evidence.picture?.kind === 'sums') return new SumRule(evidence.event);
-  if (isMissingValue && adding && 'value' in evidence) {
-    const [reader] = [evidence.process ?? []].flat().map((id) => getNodeForProcess(id, options));
-    return createMissingValueRule(evidence.value, adding, reader);
+  if ((isMissingValue || hasType(finding, 'not converged')) && adding && 'value' in evidence) {
+    const readers = [evidence.process ?? []].flat().map((id) => getNodeForProcess(id, options));
+    const nodes = [readers, evidence.node ?? []].flat();
+    return createMissingValueRule(evidence.value, adding, nodes, run);
   }
   if (isDelay) return createFailureRule(({ error }) => error === 'net-timeout');
   if (hasType(finding, 'unavailable')) return createFailureRule(({ f }) => !departures?.has(f));

@@ -14,13 +14,13 @@ interface ExcerptRecording {
   transcript: Transcript;
   /** The evidence that the excerpt is about. */
   evidence: Evidence;
-  getLines(paths?: RecordedRun['paths']): string[];
+  getLines(recording?: RecordedRun): string[];
 }
 
 /**
  * Records the messages around the first failing finding that has a rule, or else around a value that
  * some nodes lack. It observes the reading that the report does anyway, because parsing a journal
- * again would cost far more than the excerpt. Only a rule that needs paths reads the journal again.
+ * again would cost far more than the excerpt. Only a rule that needs the recording reads it again.
  */
 export function recordExcerpt(run: SavedRunRecord, rules: Rules): ExcerptRecording | undefined {
   let hasFailed = false;
@@ -45,17 +45,17 @@ export function recordExcerpt(run: SavedRunRecord, rules: Rules): ExcerptRecordi
     const rule = attempt(() => chooseRule(finding, run));
     if (!rule) continue;
     let collector: ExchangeCollector | undefined;
-    const collect = (line: JournalLine, paths?: RecordedRun['paths']) =>
-      (collector ??= new ExchangeCollector(rule.select(paths))).add(line);
+    const collect = (line: JournalLine, recording?: RecordedRun) =>
+      (collector ??= new ExchangeCollector(rule.select(recording))).add(line);
     return {
       transcript: {
         events: () => observe(run.events(), createOperationFeed(rule, run)),
-        messages: () => (rule.needsPaths ? run.messages() : observe(run.messages(), collect)),
+        messages: () => (rule.needsRecording ? run.messages() : observe(run.messages(), collect)),
       },
       evidence: finding.evidence[0] ?? {},
-      getLines: (paths) =>
+      getLines: (recording) =>
         attempt(() => {
-          if (rule.needsPaths) for (const line of run.messages()) collect(line, paths);
+          if (rule.needsRecording) for (const line of run.messages()) collect(line, recording);
           return collector?.format(run.loadBeganAt);
         }) ?? [],
     };

@@ -19,15 +19,15 @@ export interface ClientOperation {
 
 /** Chooses operations while the history is read, and then selects their messages. */
 export interface ExcerptRule {
-  /** Set if `select` needs the paths of values, which are known only after the journal was read. */
-  needsPaths?: boolean;
+  /** Set if `select` needs the recording, which exists only after the journal was read. */
+  needsRecording?: boolean;
   /** Called for the invocation and for the completion of each operation. */
   observe(operation: ClientOperation, event: HistoryEvent): void;
   /**
    * Returns the selections in order of importance. Each message is also offered to them in this
    * order, so a condition that reads an earlier selection may already find the message there.
    */
-  select(paths?: RecordedRun['paths']): Selection[];
+  select(recording?: RecordedRun): Selection[];
 }
 
 /** Selects an operation's first request. */
