@@ -145,6 +145,12 @@ describe('a test with noHeal', () => {
     expect(summary.includes('--topology total')).toBe(isNamed);
   });
 
+  it('does not blame the topology if the nodes ignore it, and names the quiet time', async () => {
+    const { summary } = await run('direct', [cut('0-1')], { topology: 'line' });
+    expect(summary).not.toContain('--topology');
+    expect(summary).toContain('--quiet-time');
+  });
+
   it('says that a node in the finding had restarted', async () => {
     const { summary } = await run('star', [kill('1', 1, 3), kill('0')]);
     expect(summary).toContain('n1 had restarted without a disk');
