@@ -24,6 +24,7 @@ const operation = (invokedAt: number, outcome: 'ok' | 'fail' | 'info', f = 'read
 });
 const uneventfulRun = {
   summary: [],
+  span: { from: 0, to: 20 },
   faults: [],
   operations: { list: [operation(0, 'ok')], total: 1, sampleInterval: 1 },
 } as unknown as ReportData;
@@ -95,6 +96,31 @@ describe('run summary', () => {
       });
     expect(summarize(1)).toEqual(['No operation timed out, even during faults.']);
     expect(summarize(2)).toEqual([]);
+  });
+
+  it.each<[string, ReportData['summary'], number | null, boolean]>([
+    ['every value reached all nodes', [], 3000, true],
+    ['a value did not', [], null, false],
+    ['a fault lasted', [['lasted', 'n1 stayed down']], 3000, false],
+  ])('decides whether to compare times during faults if %s', (_, summary, delay, isCompared) => {
+    const list = [value(0, 0, 2000), value(15, 0, 5000), value(16, 0, delay)];
+    const faults = [{ kind: 'kill' as const, from: 10, to: 20, text: '' }];
+    const text = summarizeRun({ ...uneventfulRun, summary, faults, values: { list, total: 3 } });
+    expect(text.join().includes('Values added during faults took up to 5 ms')).toBe(isCompared);
+  });
+
+  it('counts the final operations as operations during a lasting fault', () => {
+    const run: ReportData = {
+      ...uneventfulRun,
+      summary: [['lasted', 'n1 stayed down']],
+      faults: [{ kind: 'kill', from: 10, to: 20, text: '' }],
+      operations: {
+        list: [operation(15, 'info'), operation(20, 'ok')],
+        total: 2,
+        sampleInterval: 1,
+      },
+    };
+    expect(summarizeRun(run).at(-1)).toBe('During faults, 1 of 2 operations failed or timed out.');
   });
 
   it('omits faults that had no effect', () => {
