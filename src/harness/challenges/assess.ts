@@ -47,18 +47,19 @@ export function assessChallenge(
     ...targetResults.flatMap((result) => result.missed ?? []),
   ].map(toPrintableText);
   const passed = tests.length > 0 && missed.length === 0;
-  const strictFailure = findings.find(
+  const strictFailures = findings.filter(
     ({ strict, maelstrom }) => maelstrom === true && strict === false,
   );
   return {
     passed,
     reached: [
       ...targetResults.flatMap((result) => result.reached ?? []),
-      ...(passed && strictFailure
-        ? [
-            `Warning: the challenge passed, but --strict would fail on this finding: ${toPrintableText(strictFailure.problem)}`,
-          ]
-        : []),
+      ...new Set(
+        (passed ? strictFailures : []).map(
+          ({ problem }) =>
+            `Warning: the challenge passed, but --strict would fail on this finding: ${toPrintableText(problem)}`,
+        ),
+      ),
     ],
     missed,
   };

@@ -42,6 +42,13 @@ describe('assessChallenge', () => {
     ]);
   });
 
+  it('warns about every finding that fails with --strict', () => {
+    const findings = ['A.', 'B.'].map((problem) => ({ maelstrom: true, strict: false, problem }));
+    const results = { ...(createResults(1, 1, 1) as object), findings } as never;
+    const { reached } = assessChallenge({}, [{ verdict: valid, results }]);
+    expect(reached.map((line) => line.slice(-2))).toEqual(['A.', 'B.']);
+  });
+
   it('fails when a node was disconnected for printing an invalid message', () => {
     const why = ['Node n2 printed a line that is not JSON', 'stdout, line 8: nine now'];
     const findings = [{ type: 'not heard', evidence: [{ why }] }];
