@@ -10,7 +10,7 @@ import { findLastLink, type LastLink } from './last-link.ts';
 import { type ClientOperation, type ExcerptRule, selectRequest } from './rule.ts';
 
 /** The maximum numbers of messages in each part of the excerpt. */
-const MAX_HOPS = 3;
+const MAX_SHOWN_HOPS = 3;
 const MAX_KINDS = 4;
 const MAX_NEXT_MESSAGES = 3;
 
@@ -60,7 +60,7 @@ const isDelivered = ({ exchanges: [first] }: Selection) => Boolean(first?.delive
 function selectLink(link: LastLink, add: ClientOperation, loadBeganAt: number): Selection[] {
   const { source, target, hops, attempt, fault } = link;
   const addRequest = selectRequest(add);
-  const path = hops.slice(0, MAX_HOPS).map(({ id }) => selectById(id));
+  const path = hops.slice(0, MAX_SHOWN_HOPS).map(({ id }) => selectById(id));
   const arrival = path[0] ?? addRequest;
   const lastAttempt = selectById(attempt?.id);
   const faultEnd = fault ? loadBeganAt + fault.to * NANOSECONDS_PER_SECOND : -Infinity;
