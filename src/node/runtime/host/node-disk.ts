@@ -47,9 +47,11 @@ export function recoverFromDisk(
   store: Store,
   disk: Committer,
   start: StartInput,
-  onRecovered: (start: StartInput) => void,
+  onRecovered: (start: StartInput, hasRunBefore: boolean) => void,
 ): void {
   const { incarnation: previousIncarnation, ...kept } = store.open(start.nodeId);
   const incarnation = Math.max(start.incarnation, previousIncarnation + 1);
-  disk.start(incarnation, () => onRecovered({ ...start, incarnation, kept }));
+  disk.start(incarnation, () =>
+    onRecovered({ ...start, incarnation, kept }, previousIncarnation > 0),
+  );
 }

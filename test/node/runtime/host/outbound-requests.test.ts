@@ -1,6 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { createEmptyActor, SimulatedClock } from 'xstate';
+import { defineNode, defineProtocol, rpc } from 'maelstate';
+import { assign, createEmptyActor, setup, SimulatedClock } from 'xstate';
+import { NodeHost } from '../../../../src/node/runtime/host/node-host.ts';
 import { OutboundRequests } from '../../../../src/node/runtime/host/outbound-requests.ts';
+import { waitUntil } from '../../../support/wait-until.ts';
 
 test('OutboundRequests silently discards only the first late reply to a timed-out request', async () => {
   const clock = new SimulatedClock();
@@ -22,4 +25,59 @@ test('OutboundRequests gives each start of a node its own request IDs', () => {
   expect([getFirstId(7, 0), getFirstId(7, 1)]).toEqual([1, 1_000_001]);
   expect([getFirstId(7), getFirstId(8)]).toEqual([7_000_001, 8_000_001]); // a service
   expect(getFirstId(1_799_999_999_999)).toBeLessThan(2 ** 30);
+});
+
+const fetcher = setup({ schemas: defineProtocol({}), actors: { rpc } }).createMachine({
+  invoke: {
+    src: 'rpc',
+    input: { dest: 'n1', body: { type: 'fetch' } },
+    onDone: { actions: assign(({ event }) => ({ value: event.output['value'] })) },
+  },
+});
+
+/** Starts `fetcher` on a disk that holds an incarnation. No test counts the node's restarts. */
+async function startFetcher(disk: { incarnation: number }, isRealTime: boolean) {
+  let requestId: number | undefined;
+  const host = new NodeHost(defineNode({ machine: fetcher, stores: true }).create({}), {
+    clock: new SimulatedClock(),
+    isRealTime,
+    restartCount: 0,
+    now: () => 1_800_000_000_123, // Not even the clock distinguishes the starts.
+    soon: setImmediate,
+    generateSeed: () => 1,
+    send: (_, msgId) => void (requestId = msgId),
+    log() {},
+    onEnd() {},
+    store: {
+      open: () => ({ ...disk, records: [] }),
+      write({ incarnation = disk.incarnation }, done) {
+        disk.incarnation = incarnation;
+        setImmediate(done);
+      },
+      close() {},
+    },
+  });
+  const init = { type: 'init', msg_id: 1, node_id: 'n0', node_ids: ['n0', 'n1'] };
+  host.receive({ src: 'c0', dest: 'n0', body: init });
+  await waitUntil(() => requestId !== undefined, 'the request');
+  return { host, requestId };
+}
+
+test('a process whose disk records an earlier start ignores replies to earlier processes', async () => {
+  const disk = { incarnation: 0 };
+  const start = () => startFetcher(disk, true);
+  const starts = [await start(), await start(), await start()] as const;
+  const { host } = starts[2];
+  for (const [value, { requestId }] of starts.entries()) {
+    const body = { type: 'fetch_ok', in_reply_to: requestId, value };
+    host.receive({ src: 'n1', dest: 'n0', body });
+  }
+  expect(host.actor!.getSnapshot().context.value).toBe(2);
+});
+
+test.each([
+  ['the first start of a process', 0, true],
+  ['a restart in simulated time', 7, false],
+])('%s keeps the request IDs that tests rely on', async (_, incarnation, isRealTime) => {
+  expect((await startFetcher({ incarnation }, isRealTime)).requestId).toBe(2);
 });
