@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 import { connect } from 'maelstate/client';
 import { waitUntil } from '../../support/wait-until.ts';
 import locks from '../../../machines/locks/locks.ts';
@@ -12,6 +12,12 @@ describeOnNats('the NATS client', () => {
   let server: NatsServer;
   beforeAll(async () => void (server = await NatsServer.start()));
   afterAll(() => server.stop());
+  /** Closed even if a test fails, because a connection would keep reconnecting. */
+  const connections: { close(): Promise<void> }[] = [];
+  afterEach(async () => {
+    jest.restoreAllMocks();
+    await Promise.all(connections.splice(0).map((connection) => connection.close()));
+  });
 
   /** Starts a mock node that counts the requests in each NATS message. */
   async function startMockNode(cluster: string) {
@@ -42,6 +48,59 @@ describeOnNats('the NATS client', () => {
     for (const { status } of await acquireThreeLocks(client)) expect(status).toBe('fulfilled');
     expect([...counts.values()]).toEqual([3]);
     await Promise.all([client.close(), transport.close()]);
+  });
+
+  /** Starts a mock node that replies with its number. It sends no report while `report` is unset. */
+  async function startNumberedNode(cluster: string, token: number, report?: object) {
+    const id = `n${token}`;
+    const wire = await NatsTransport.connect(server.url, cluster, id, () => {});
+    connections.push(wire);
+    const node = { wire, report };
+    wire.connection.subscribe(`maelstate.${cluster}.all.report`, {
+      callback: (_, message) => {
+        if (node.report) message.respond(JSON.stringify({ node: id, ...node.report }));
+      },
+    });
+    wire.listen(wire.getSubject(id), (line) => {
+      const { src, body } = line as Message;
+      const reply = { type: 'acquire_ok', in_reply_to: body.msg_id as number, token };
+      wire.send({ src: id, dest: src, body: reply });
+    });
+    await wire.connection.flush();
+    return node;
+  }
+
+  /** Connects a client to n0, and makes only n1 answer its next lookup. */
+  async function lookUpAgain(cluster: string, report: object) {
+    const first = await startNumberedNode(cluster, 0, report);
+    const client = await connect(locks, { nats: server.url, cluster, timeoutMs: 30_000 });
+    connections.push(client);
+    const getNode = async () =>
+      Reflect.get(await client.acquire({ lock: 'a', owner: 'ann' }), 'token');
+    expect(await getNode()).toBe(0);
+    first.report = undefined;
+    await startNumberedNode(cluster, 1, report);
+    const now = performance.now.bind(performance);
+    jest.spyOn(performance, 'now').mockImplementation(() => now() + 60_000);
+    return { first, getNode };
+  }
+
+  test.each([
+    ['gossip', { state: 'serving', gossip: { members: [], hub: null, unreached: [], entries: 0 } }],
+    ['older-gossip', { state: 'serving' }],
+  ])('keeps its %s node until that node fails', async (cluster, report) => {
+    const { first, getNode } = await lookUpAgain(cluster, report);
+    // The lookup runs in the background, and takes one round trip, as each request does.
+    for (let count = 0; count < 10; count++) expect(await getNode()).toBe(0);
+    await first.wire.close();
+    expect(await getNode()).toBe(1);
+  });
+
+  test('moves to a new leader although its node still responds', async () => {
+    const service = { role: 'leader', isReady: true, appliedIndex: 1, versions: { engine: 3 } };
+    const { getNode } = await lookUpAgain('raft', { state: 'serving', service });
+    await waitUntil(async () => (await getNode()) === 1, 'the client to use the new leader');
+    expect(await getNode()).toBe(1);
   });
 
   test('leaks no stderr listeners after it is closed', async () => {

@@ -127,6 +127,9 @@ const SELECTION_TTL_MS = 5000;
  * Selects the node that receives a client's requests: the leader, or else the first node that
  * responds. NATS would otherwise spread requests across all connected nodes, and it takes minutes
  * to detect a hung node.
+ *
+ * Without a leader, as in a gossip service, the client keeps its node until a request fails.
+ * Another node may not have the client's earlier writes yet.
  */
 class NodeSelector {
   readonly #wire: NatsTransport;
@@ -146,8 +149,11 @@ class NodeSelector {
     const next = this.#choose();
     if (!chosen) return (this.#chosen = next);
     // Keep using the current node until the lookup completes.
-    void next.then((node) => {
-      if (node && this.#chosen === chosen) this.#chosen = next;
+    void Promise.all([chosen, next]).then(([current, candidate]) => {
+      if (!candidate || this.#chosen !== chosen) return;
+      // A report can lack `gossip` while its node loads its data, or if that node is old.
+      const isLeaderless = current && !current.service && !candidate.service;
+      if (!isLeaderless) this.#chosen = next;
     });
     return chosen;
   }
