@@ -12,6 +12,7 @@ const rejection = { reply: new RpcError('precondition-failed', 'not now') };
  * hold one lock.
  */
 const gossipLocks = defineReplicated({
+  name: 'gossip-locks',
   requests: { acquire: request(Lock), release: request(Lock) },
   value: lastWriterWins<string>(),
   answer: {
