@@ -130,7 +130,12 @@ function reviveDates(value: unknown): unknown {
 
 /** Returns the first reason that a value is invalid, other than that a date arrived as a string. */
 function findIssue(value: unknown, validate: SyncValidate) {
-  const find = (input: unknown) => validate(input)?.issues?.find((issue) => !isAboutDate(issue));
+  const find = (input: unknown) => {
+    const issues = validate(input)?.issues;
+    // Standard Schema treats any list of issues as a failure.
+    if (issues?.length === 0) return { message: 'is invalid' };
+    return issues?.find((issue) => !isAboutDate(issue));
+  };
   const issue = find(value);
   // The issue of a union doesn't say that it expected a date.
   return issue && find(reviveDates(value)) && issue;

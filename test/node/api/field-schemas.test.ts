@@ -157,6 +157,13 @@ it("a message is rejected if a field's schema throws", () => {
   expect(receive(schema, '{')).toEqual(rejection('/x is invalid: SyntaxError'));
 });
 
+it("a request is rejected if a field's schema fails with an empty list of issues", () => {
+  const validate = (value: unknown) => (value === 1 ? { value } : { issues: [] });
+  const schema = { '~standard': { version: 1, vendor: 'test', validate } };
+  expect(receive(schema, 1)).toEqual({ x: 1 });
+  expect(receive(schema, 2)).toEqual(rejection('/x is invalid'));
+});
+
 const asyncSchema = v.pipeAsync(
   v.optional(v.string()),
   v.checkAsync(() => Promise.reject(new Error('down'))),
