@@ -55,14 +55,17 @@ const JSON_TYPES = new Set(['array', 'boolean', 'null', 'number', 'object', 'str
  * Replaces each Standard Schema with a TypeBox schema for the checks that its validator can't make.
  * A schema that coerces accepts values of other types, which would reach the machine unconverted,
  * and a schema for any value accepts an omitted field.
+ *
+ * @param isOneWay Whether to accept the JSON forms of `undefined` and `Infinity`.
  */
-export function toTypeBoxFields(fields: TProperties): TProperties {
+export function toTypeBoxFields(fields: TProperties, isOneWay: boolean): TProperties {
   const replace = (field: TSchema): TSchema => {
     // Zod and Valibot name a schema's kind in `type`, and ArkType in `expression`.
     const { type = '', expression } = field as { type?: string; expression?: string };
+    if (isOneWay && type === 'number') return { type: ['number', 'null'] };
     if (JSON_TYPES.has(type)) return { type };
     const acceptsAnyValue = type === 'any' || type === 'unknown' || expression === 'unknown';
-    return acceptsAnyValue ? Type.Unknown() : Type.Optional(Type.Unknown());
+    return acceptsAnyValue && !isOneWay ? Type.Unknown() : Type.Optional(Type.Unknown());
   };
   return Object.fromEntries(
     Object.entries(fields).map(([name, field]) => [
@@ -75,14 +78,17 @@ export function toTypeBoxFields(fields: TProperties): TProperties {
 /** Validates fields. Returns the body with the defaults of omitted fields, or an error message. */
 type FieldValidator = (body: object) => object | string;
 
-/**
- * Creates a validator for the fields that have a Standard Schema, if there are any.
- *
- * @param onSkip Called with the name of a field that passes because its schema gave no result.
- */
+interface FieldValidatorOptions {
+  /** Whether every value passes, so that only omitted fields are checked and get their defaults. */
+  isOneWay?: boolean;
+  /** Called with the name of a field that passes because its schema gave no result. */
+  onSkip?(name: string): void;
+}
+
+/** Creates a validator for the fields that have a Standard Schema, if there are any. */
 export function createFieldValidator(
   fields: TProperties,
-  onSkip?: (name: string) => void,
+  { isOneWay, onSkip }: FieldValidatorOptions = {},
 ): FieldValidator | undefined {
   const checks = Object.entries(fields).flatMap(([name, field]) => {
     const validate = getValidator(field);
@@ -102,10 +108,11 @@ export function createFieldValidator(
     return [{ name, run }];
   });
   if (checks.length === 0) return undefined;
+  const checkField = isOneWay ? completeField : validateField;
   return (body) => {
     let result: object | string = body;
     for (const { name, run } of checks) {
-      result = validateField(result, name, run);
+      result = checkField(result, name, run);
       if (typeof result === 'string') break;
     }
     return result;
@@ -154,6 +161,14 @@ function validateField(body: object, name: string, validate: SyncValidate): obje
     // A transform such as `JSON.parse` throws for bad input, which must not crash the node.
     return formatIssue({ message: `is invalid: ${error}` }, [name]);
   }
+}
+
+/** Like `validateField`, but fails only if a required field is omitted. */
+function completeField(body: object, name: string, validate: SyncValidate): object | string {
+  const value = getOwn(body as Record<string, unknown>, name);
+  if (value !== undefined && value !== null) return body;
+  const result = validateField(body, name, validate);
+  return value === null && typeof result === 'string' ? body : result;
 }
 
 /** Returns the body with a field's default if it has one, or `undefined` if the field is required. */

@@ -57,23 +57,43 @@ export function createBodyValidator(
   headerSchemas: Record<string, TSchema>,
 ): BodyValidator {
   const headerFields = { type: Type.Literal(type), ...headerSchemas };
-  if (!isStandardSchema(shape)) {
-    const validateBody = createTypeBoxValidator(
-      Type.Object({ ...headerFields, ...toTypeBoxFields(shape) }),
-    );
-    const validateFields = createFieldValidator(shape);
-    if (!validateFields) return validateBody;
-    return (body) => {
-      const withDefaults = validateFields(body);
-      if (typeof withDefaults === 'string') return withDefaults;
-      const checked = validateBody(body);
-      return typeof checked === 'string' ? checked : withDefaults;
-    };
-  }
+  if (!isStandardSchema(shape)) return createPerFieldValidator(headerFields, shape, false);
   const validateHeader = createTypeBoxValidator(Type.Object(headerFields));
   return (body) => {
     const checked = validateHeader(body);
     return typeof checked === 'string' ? checked : validateWithStandardSchema(type, shape, body);
+  };
+}
+
+/**
+ * Creates the body validator for a one-way message, which accepts a value that fails its field's
+ * Standard Schema. JSON can change a value that matched at the sender, and no error reply would tell
+ * the sender that its message was lost. The host logs the mismatch.
+ */
+export function createOneWayValidator(type: string, shape: Shape): BodyValidator {
+  const validateRequest = createBodyValidator(type, shape, {});
+  if (isStandardSchema(shape) || !createFieldValidator(shape)) return validateRequest;
+  const validate = createPerFieldValidator({ type: Type.Literal(type) }, shape, true);
+  // A sender that sets `msg_id` gets the error as a reply.
+  return (body) =>
+    (body as HeaderFields).msg_id === undefined ? validate(body) : validateRequest(body);
+}
+
+function createPerFieldValidator(
+  headerFields: TProperties,
+  fields: TProperties,
+  isOneWay: boolean,
+): BodyValidator {
+  const validateBody = createTypeBoxValidator(
+    Type.Object({ ...headerFields, ...toTypeBoxFields(fields, isOneWay) }),
+  );
+  const validateFields = createFieldValidator(fields, { isOneWay });
+  if (!validateFields) return validateBody;
+  return (body) => {
+    const withDefaults = validateFields(body);
+    if (typeof withDefaults === 'string') return withDefaults;
+    const checked = validateBody(body);
+    return typeof checked === 'string' ? checked : withDefaults;
   };
 }
 

@@ -29,6 +29,22 @@ async function sendReplies(shape: Parameters<typeof message>[0], values: unknown
   return { sent, logs: node.logs };
 }
 
+/** Sends a node one-way messages as JSON. Returns the fields that its machine gets, and its log. */
+async function sendMessages(shape: Parameters<typeof message>[0], payloads: object[]) {
+  jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const received: object[] = [];
+  const actions = ({ event }: any) => {
+    const { type: _, ...fields } = event.body;
+    received.push(fields);
+  };
+  const schemas = defineProtocol({ put: message(shape) });
+  const machine = setup({ schemas }).createMachine({ on: { put: { actions } } });
+  const node = startNode(machine, { nodeIds: ['n0', 'n1'] });
+  for (const payload of payloads)
+    await node.tell(JSON.parse(JSON.stringify({ type: 'put', ...payload })));
+  return { received, logs: node.logs };
+}
+
 const libraries = {
   Zod: {
     numbers: z.array(z.number()),
@@ -68,10 +84,35 @@ describe.each(Object.entries(libraries))('a field with a schema from %s', (_, sc
   it.each([
     ['request', request],
     ['message', message],
-  ])('is validated in a %s', (__, declare) => {
+  ])('is validated in a %s that has a msg_id', (__, declare) => {
     expect(receive(schemas.numbers, [1], declare)).toEqual({ x: [1] });
     expect(receive(schemas.numbers, [1, 'x'], declare)).toEqual(rejection('/x/1 .*number'));
     expect(receive(schemas.numbers, null, declare)).toEqual(rejection('/x '));
+  });
+
+  it('causes one warning if one-way messages do not match, but they are still delivered', async () => {
+    const payloads = [[1], [1, Infinity], ['y']].map((x) => ({ x }));
+    expect(await sendMessages({ x: schemas.numbers, y: schemas.withDefault }, payloads)).toEqual({
+      received: [[1], [1, null], ['y']].map((x) => ({ x, y: 1 })),
+      logs: [expect.stringMatching(/"put" was delivered, but .*: \/x\/1 .*number/)],
+    });
+  });
+
+  it('can be undefined in a one-way message if it accepts any value', async () => {
+    const result = await sendMessages({ x: schemas.anything }, [{ x: undefined }]);
+    expect(result).toEqual({ received: [{}], logs: [] });
+  });
+
+  it('gets its default in a one-way message', async () => {
+    const result = await sendMessages({ x: schemas.withDefault }, [{}, { x: null }, { x: 0 }]);
+    expect(result).toEqual({ received: [{ x: 1 }, { x: 1 }, { x: 0 }], logs: [] });
+  });
+
+  it('is still required in a one-way message', async () => {
+    expect(await sendMessages({ x: schemas.numbers }, [{}])).toEqual({
+      received: [],
+      logs: [expect.stringContaining('required properties x')],
+    });
   });
 
   it.each(['numbers', 'anything', 'date'] as const)('is required if it accepts %s', (name) => {
@@ -114,6 +155,31 @@ describe.each(Object.entries(libraries))('a field with a schema from %s', (_, sc
     expect(receive(schemas.item, item)).toEqual({ x: item });
     expect(receive(schemas.item, { ...item, id: 1 })).toEqual(rejection('/x/id '));
     expect(receive(schemas.parsed, '5')).toEqual({ x: '5' });
+  });
+});
+
+it.each([
+  ['a nested undefined', z.object({ value: z.unknown() }), { value: undefined }, {}],
+  ['Infinity with Valibot', v.number(), Infinity, null],
+  ['Infinity with ArkType', type('number'), Infinity, null],
+  ['a class with toJSON', z.instanceof(URL), new URL('a:b'), 'a:b'],
+  ['a nested class with toJSON', v.array(v.instance(URL)), [new URL('a:b')], ['a:b']],
+])('a one-way message is delivered if JSON changes %s', async (_, schema, x, json) => {
+  expect((await schema['~standard'].validate(x)).issues).toBeUndefined();
+  expect(await sendMessages({ x: schema }, [{ x }])).toEqual({
+    received: [{ x: json }],
+    logs: [expect.stringContaining('"put" was delivered')],
+  });
+});
+
+it.each([
+  ['the outer type of a field', { x: z.array(z.string()) }],
+  ['a TypeBox field', { x: Type.Number(), y: z.number().optional() }],
+  ['a schema for the whole payload', z.object({ x: z.number() })],
+])('a one-way message is rejected if it violates %s', async (_, shape) => {
+  expect(await sendMessages(shape, [{ x: 'a' }])).toEqual({
+    received: [],
+    logs: [expect.stringContaining('ignoring this message')],
   });
 });
 

@@ -8,11 +8,21 @@ import type { Body } from '../../wire/message.ts';
 
 type BodyCheck = (body: Body) => void;
 
+/** Returns a function that logs the warnings about a message that the decoder accepted. */
+export function createReceivedCheck(specs: MessageSpecs, log: Log): BodyCheck {
+  const checkSkippedSchemas = createSkippedSchemaCheck(specs, log);
+  const checkOneWayMessage = createOneWayCheck(specs, log);
+  return (body) => {
+    checkSkippedSchemas(body);
+    checkOneWayMessage(body);
+  };
+}
+
 /**
  * Returns a function that warns if the decoder skips a field's schema. It validates only the first
  * message of each type again.
  */
-export function createSkippedSchemaCheck(specs: MessageSpecs, log: Log): BodyCheck {
+function createSkippedSchemaCheck(specs: MessageSpecs, log: Log): BodyCheck {
   const shapes = Object.entries(specs).map(([type, { parts }]) => [type, parts] as const);
   const validators = createValidators(shapes, (type, name) =>
     log(
@@ -24,6 +34,24 @@ export function createSkippedSchemaCheck(specs: MessageSpecs, log: Log): BodyChe
     if (validators.size === 0) return;
     validators.get(body.type)?.(body);
     validators.delete(body.type);
+  };
+}
+
+/** Returns a function that warns, once per type, if a field of a one-way message doesn't match its schema. */
+function createOneWayCheck(specs: MessageSpecs, log: Log): BodyCheck {
+  const validators = createValidators(
+    Object.entries(specs).flatMap(([type, spec]) =>
+      'reply' in spec ? [] : [[type, spec.parts] as const],
+    ),
+  );
+  return (body) => {
+    const result = validators.get(body.type)?.(body);
+    if (typeof result !== 'string') return;
+    validators.delete(body.type);
+    log(
+      `The message "${body.type}" was delivered, but it doesn't match the protocol: ${result}. Correct the message, or make its schema accept the JSON form of the value.`,
+      'warning',
+    );
   };
 }
 
@@ -56,7 +84,9 @@ function createValidators(
   return new Map(
     shapes.flatMap(([type, shape]) => {
       if (isStandardSchema(Object(shape))) return [];
-      const validate = createFieldValidator(Object(shape), (name) => onSkip?.(type, name));
+      const validate = createFieldValidator(Object(shape), {
+        onSkip: (name) => onSkip?.(type, name),
+      });
       return validate ? [[type, validate] as const] : [];
     }),
   );
