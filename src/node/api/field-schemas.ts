@@ -3,33 +3,9 @@
 // Such a schema validates its field, but doesn't convert it. Programs rely on getting the value that
 // was sent: they store keys that the schema would strip, or parse the value themselves.
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { type TOptional, type TProperties, type TSchema, type TUnknown, Type } from 'typebox';
+import { type TProperties, type TSchema, Type } from 'typebox';
 import { copyJson } from '../wire/json/copy-json.ts';
 import { getOwn } from '../wire/get-own.ts';
-
-/** The result of ArkType's `optional()` and `default()`, which isn't a schema itself. */
-type ArkTypeProperty<S = StandardSchemaV1> = readonly [S, '?'] | readonly [S, '=', unknown];
-
-/** The values that a field's Standard Schema accepts, or `unknown` for a TypeBox schema. */
-type FieldInput<F> = F extends { '~optional': true }
-  ? unknown
-  : F extends ArkTypeProperty<infer S>
-    ? FieldInput<S> | undefined
-    : F extends StandardSchemaV1
-      ? StandardSchemaV1.InferInput<F>
-      : unknown;
-
-/**
- * Marks the fields that can be omitted. The types stay as loose as TypeBox infers them, because
- * programs cast the fields, and send values such as a `Json[]` for `z.array(z.number())`.
- */
-export type TypedFields<P> = {
-  [K in keyof P]: unknown extends FieldInput<P[K]>
-    ? P[K]
-    : undefined extends FieldInput<P[K]>
-      ? TOptional<TUnknown>
-      : P[K];
-};
 
 type Validate = StandardSchemaV1.Props['validate'];
 

@@ -1,14 +1,17 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { type Static, type TObject, type TProperties, type TSchema, Type } from 'typebox';
+import {
+  type Static,
+  type TObject,
+  type TOptional,
+  type TProperties,
+  type TSchema,
+  type TUnknown,
+  Type,
+} from 'typebox';
 import { Check, Compile, Errors } from 'typebox/schema';
 import { ExactNumber } from '../wire/json/exact-json.ts';
 import { formatInexactNumberError, getByJsonPointer } from '../wire/json/json-value.ts';
-import {
-  createFieldValidator,
-  formatIssue,
-  toTypeBoxFields,
-  type TypedFields,
-} from './field-schemas.ts';
+import { createFieldValidator, formatIssue, toTypeBoxFields } from './field-schemas.ts';
 
 /**
  * The schema of a message's payload: all body fields except `type`, `msg_id`, and `in_reply_to`.
@@ -30,7 +33,34 @@ export type ShapePayload<S extends Shape> =
       ? StaticPayload<TypedFields<S>>
       : never;
 
+// Don't export the types below, or make them recursive. The declaration of a program's generic
+// function has to spell them out, because it can't import this module.
+
 type StaticPayload<P> = P extends TProperties ? Static<TObject<P>> : never;
+
+/**
+ * Marks the fields that can be omitted. The types stay as loose as TypeBox infers them, because
+ * programs cast the fields, and send values such as a `Json[]` for `z.array(z.number())`.
+ */
+type TypedFields<P> = {
+  [K in keyof P]: unknown extends FieldInput<P[K]>
+    ? P[K]
+    : undefined extends FieldInput<P[K]>
+      ? TOptional<TUnknown>
+      : P[K];
+};
+
+/** The values that a field's Standard Schema accepts, or `unknown` for a TypeBox schema. */
+type FieldInput<F> = F extends { '~optional': true }
+  ? unknown
+  : // ArkType's `optional()` and `default()` return a tuple, which isn't a schema itself.
+    F extends readonly [infer S, '?' | '=', ...unknown[]]
+    ? SchemaInput<S> | undefined
+    : SchemaInput<F>;
+
+type SchemaInput<S> = S extends { '~standard': { types?: { input: infer Input } | undefined } }
+  ? Input
+  : unknown;
 
 /** The validated body, or an error message. */
 type ValidationResult = object | string;
