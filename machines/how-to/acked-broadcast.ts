@@ -1,5 +1,5 @@
 import type { NodeInput, NodeTypes, View } from 'maelstate';
-import { defineProtocol, recordOf, reply, request, rpc, Type } from 'maelstate';
+import { defineProtocol, recordOf, reply, request, rpcFor, Type } from 'maelstate';
 import { assertEvent, assign, type DoneActorEvent, enqueueActions, setup, stopChild } from 'xstate';
 
 const protocol = defineProtocol({
@@ -18,7 +18,7 @@ interface Delivery {
 /** Sends one value to one neighbor, and retries until the neighbor acknowledges it. */
 const delivery = setup({
   types: { context: {} as Delivery, input: {} as Delivery },
-  actors: { rpc },
+  actors: { rpc: rpcFor(protocol) },
 }).createMachine({
   id: 'delivery',
   context: ({ input }) => input,

@@ -7,8 +7,8 @@ import {
   reply,
   replyTo,
   request,
-  rpc,
   type RpcError,
+  rpcFor,
 } from 'maelstate';
 import { assertEvent, setup, spawnChild } from 'xstate';
 
@@ -25,7 +25,7 @@ interface RelayContext {
 /** Handles one request: calls the next node and forwards its reply or error to the client. */
 const relay = setup({
   types: { context: {} as RelayContext, input: {} as RelayContext },
-  actors: { rpc },
+  actors: { rpc: rpcFor<typeof protocol, 'hop'>(protocol) },
 }).createMachine({
   id: 'relay',
   context: ({ input }) => input,
@@ -43,7 +43,7 @@ const relay = setup({
           target: 'done',
           actions: replyTo(
             ({ context }) => context.clientRequest,
-            ({ event }) => ({ echo: event.output.value as Json }),
+            ({ event }) => ({ echo: event.output.value }),
           ),
         },
         onError: {

@@ -43,10 +43,13 @@ const INTERNAL_TYPES = new Set([
   'RaftState',
   'ReplicatedService',
   'ReplyAction',
+  'RpcReplyBody',
+  'RpcRequestBody',
   'SetLog',
   'ShapePayload',
   'SimulatedClock',
   'TransactionWrites',
+  'TypedRpc',
   'ValueSet',
 ]);
 

@@ -11,6 +11,7 @@ import {
   request,
   rpc,
   RpcError,
+  rpcFor,
   type RpcInput,
   seqKv,
 } from 'maelstate';
@@ -56,6 +57,10 @@ async function launch(input: RpcInput) {
 }
 
 const hello = { dest: 'n1', body: { type: 'hello', name: 'n0' } };
+
+it('rpcFor returns the rpc actor itself', () => {
+  expect<unknown>(rpcFor(protocol)).toBe(rpc);
+});
 
 describe('rpc', () => {
   it('sends the request with a new msg_id', async () => {
