@@ -1,0 +1,172 @@
+import { type Json, type NodeDefinition, seeded } from 'maelstate';
+import TinyQueue from 'tinyqueue';
+import { type AnyActor, createActor } from 'xstate';
+import { watchActors } from '../../../src/node/xstate/internals.ts';
+
+interface Task {
+  at: number;
+  order: number;
+  run?: (() => void) | undefined;
+}
+
+export interface ClusterOptions {
+  nodeCount: number;
+  hasDisks?: boolean;
+  isService?: boolean;
+  seed?: number;
+}
+
+/** One node's surroundings, which outlast its processes. A test can change them at any time. */
+class Host {
+  actor: AnyActor | undefined;
+  /** The synced records. */
+  disk: { values: Json[] }[] = [];
+  syncMs = 2;
+  /** The speed of the node's connection in each direction, which all of its links share. */
+  bytesPerSecond = Infinity;
+  /** How far the node's system clock is ahead. */
+  skewMs = 0;
+  receivedBytes = 0;
+  logs: string[] = [];
+  busyUntil = { sending: 0, receiving: 0 };
+}
+
+/**
+ * Runs gossip nodes in simulated time. Unlike the simulator, it can limit a node's bandwidth and set
+ * the speed of each disk.
+ */
+export class GossipCluster {
+  readonly ids: string[];
+  readonly hosts: Host[];
+  time = 0;
+  /** Returns the delay of each copy of a message. An empty list drops the message. */
+  getDelays: (from: number, to: number, body: any) => number[] = () => [10];
+  readonly #node: NodeDefinition;
+  readonly #machine: any;
+  readonly #options: ClusterOptions;
+  readonly #tasks = new TinyQueue<Task>([], (a, b) => a.at - b.at || a.order - b.order);
+  readonly #replies = new Map<number, (reply: any) => void>();
+  #lastNumber = 0;
+
+  constructor(node: NodeDefinition, options: ClusterOptions) {
+    this.#node = node;
+    this.#machine = node.create({ staleness: 600 }).machine;
+    this.#options = options;
+    this.ids = Array.from({ length: options.nodeCount }, (_, index) => `n${index}`);
+    this.hosts = this.ids.map(() => new Host());
+  }
+
+  schedule(afterMs: number, run: () => void): Task {
+    const task = { at: this.time + afterMs, order: ++this.#lastNumber, run };
+    this.#tasks.push(task);
+    return task;
+  }
+
+  run(ms: number): void {
+    const end = this.time + ms;
+    while ((this.#tasks.peek()?.at ?? Infinity) <= end) {
+      const task = this.#tasks.pop()!;
+      this.time = task.at;
+      task.run?.();
+    }
+    this.time = end;
+  }
+
+  /** Sends a request. Returns the reply if it is immediate, and passes any reply to `onReply`. */
+  ask(node: number, body: object, onReply?: (reply: any) => void): any {
+    let result: unknown;
+    const id = ++this.#lastNumber;
+    this.#replies.set(id, (reply) => {
+      result = reply;
+      onReply?.(reply);
+    });
+    this.#deliver('c1', node, { ...body, msg_id: id });
+    return result;
+  }
+
+  getStatus(node: number) {
+    return this.#node.gossipStatus!(this.hosts[node]!.actor!.getSnapshot());
+  }
+
+  /** Kills a node, which loses its unsynced records. */
+  stop(node: number): void {
+    const host = this.hosts[node]!;
+    host.actor?.stop();
+    host.actor = undefined;
+  }
+
+  start(node: number): void {
+    this.stop(node);
+    const host = this.hosts[node]!;
+    const { hasDisks, isService, seed = 0 } = this.#options;
+    const startSkewMs = host.skewMs;
+    const now = () => 1.8e12 + this.time + startSkewMs;
+    const input = {
+      nodeId: this.ids[node],
+      nodeIds: this.ids,
+      incarnation: Math.floor(now()),
+      random: seeded(seed + ++this.#lastNumber),
+      now,
+      wallClock: () => 1.8e12 + this.time + host.skewMs,
+      ...(hasDisks && { kept: { records: [...host.disk] } }),
+      ...(isService && { memory: () => ({ used: 0, limit: Infinity }) }),
+    };
+    const clock = {
+      setTimeout: (run: () => void, ms: number) => this.schedule(Math.ceil(ms), run),
+      clearTimeout: (task?: Task) => void (task && (task.run = undefined)),
+    };
+    const actor: AnyActor = (host.actor = createActor(this.#machine, { input, clock }));
+    const send = ({ dest, body }: any) => this.#send(node, dest, JSON.stringify(body));
+    watchActors(actor, (started) => started.on('send', send), Boolean);
+    actor.on('log', ({ text }) => host.logs.push(text));
+    let [appended, syncedAt] = [0, 0];
+    actor.on('disk.append', ({ records }) => {
+      const upTo = (appended += records.length);
+      syncedAt = Math.max(syncedAt, this.time + host.syncMs);
+      this.schedule(syncedAt - this.time, () => {
+        if (host.actor !== actor) return;
+        host.disk.push(...records);
+        actor.send({ type: 'disk.synced', upTo });
+      });
+    });
+    const rethrow = (error: unknown) => () => {
+      throw error;
+    };
+    actor.subscribe({ error: (error) => this.schedule(0, rethrow(error)) });
+    actor.start();
+  }
+
+  #send(from: number, dest: string, text: string): void {
+    const body = JSON.parse(text);
+    if (dest === 'c1') {
+      this.#replies.get(body.in_reply_to)!(body);
+      this.#replies.delete(body.in_reply_to);
+      return;
+    }
+    const to = this.ids.indexOf(dest);
+    const receive = () => {
+      this.hosts[to]!.receivedBytes += text.length;
+      this.#deliver(this.ids[from]!, to, body);
+    };
+    const sendingMs = this.#transfer(from, 'sending', text.length);
+    for (const delay of this.getDelays(from, to, body)) {
+      this.schedule(sendingMs + delay, () =>
+        this.schedule(this.#transfer(to, 'receiving', text.length), receive),
+      );
+    }
+  }
+
+  /** Queues bytes on a node's connection, and returns the time until they have passed. */
+  #transfer(node: number, direction: 'sending' | 'receiving', bytes: number): number {
+    const { busyUntil, bytesPerSecond } = this.hosts[node]!;
+    const startsAt = Math.max(this.time, busyUntil[direction]);
+    busyUntil[direction] = startsAt + (1000 * bytes) / bytesPerSecond;
+    return busyUntil[direction] - this.time;
+  }
+
+  #deliver(src: string, to: number, body: any): void {
+    const event = this.#machine.schemas.decode({ src, dest: this.ids[to], body });
+    if (event.type !== body.type) throw new Error(`n${to} rejects ${JSON.stringify(body)}`);
+    this.hosts[to]!.actor?.send(event);
+  }
+}
