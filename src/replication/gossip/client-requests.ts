@@ -5,6 +5,7 @@ import type { Requests } from '../raft/service.ts';
 import type { Enqueue, GossipContext } from './context.ts';
 import { appendToLog } from './log-storage.ts';
 import type { ReplicatedValue } from './replicated-values.ts';
+import type { DiskStalledEvent } from './slow-disk.ts';
 import { applyStoreResult } from './update-log.ts';
 
 type Handler = (value: any, request: any) => { change?: unknown; reply: object };
@@ -78,19 +79,17 @@ function rejectRequest(
 
 /** Creates the action that serves one type of client request. */
 export const createRequestAction = (service: NamedService, handler: Handler) =>
-  enqueueActions<GossipContext, RequestEvent, undefined>(function handleRequest({
-    context,
-    event,
-    enqueue,
-  }) {
-    const result = callHandler(
-      event.type,
-      answerRequest,
-      service,
-      handler,
-      context,
-      event,
-      enqueue,
-    );
-    if (result instanceof HandlerFailure) rejectRequest(context, event, result, enqueue);
-  });
+  enqueueActions<GossipContext, RequestEvent, undefined, RequestEvent | DiskStalledEvent>(
+    function handleRequest({ context, event, enqueue }) {
+      const result = callHandler(
+        event.type,
+        answerRequest,
+        service,
+        handler,
+        context,
+        event,
+        enqueue,
+      );
+      if (result instanceof HandlerFailure) rejectRequest(context, event, result, enqueue);
+    },
+  );

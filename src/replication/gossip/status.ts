@@ -6,6 +6,12 @@ export const countEntries = ({ log }: GossipContext): number =>
   Object.values(log.version()).reduce((sum, count) => sum + count, 0);
 
 export function getGossipStatus({ context }: { context: GossipContext }): GossipStatus {
-  const { nodeIds: members, hub = null, unreached } = context;
-  return { members, hub, unreached, entries: countEntries(context) };
+  const { nodeIds: members, hub = null, unreached, isDiskStalled } = context;
+  return {
+    members,
+    hub,
+    unreached,
+    entries: countEntries(context),
+    ...(isDiskStalled && { isDiskStalled }),
+  };
 }

@@ -118,15 +118,15 @@ export class GossipCluster {
     const actor: AnyActor = (host.actor = createActor(this.#machine, { input, clock }));
     const send = ({ dest, body }: any) => this.#send(node, dest, JSON.stringify(body));
     watchActors(actor, (started) => started.on('send', send), Boolean);
-    actor.on('log', ({ text }) => host.logs.push(text));
+    actor.on('log', ({ text }: any) => host.logs.push(text));
     let [appended, syncedAt] = [0, 0];
-    actor.on('disk.append', ({ records }) => {
+    actor.on('disk.append', ({ records }: any) => {
       const upTo = (appended += records.length);
       syncedAt = Math.max(syncedAt, this.time + host.syncMs);
       this.schedule(syncedAt - this.time, () => {
         if (host.actor !== actor) return;
         host.disk.push(...records);
-        actor.send({ type: 'disk.synced', upTo });
+        actor.send({ type: 'disk.synced', upTo } as never);
       });
     });
     const rethrow = (error: unknown) => () => {

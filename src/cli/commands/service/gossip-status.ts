@@ -19,7 +19,7 @@ export function formatGossipStatus(
     const { state, gossip, process } = report;
     if (!gossip || state !== 'serving')
       return [id, state === 'serving' ? 'running' : state, '', '', process];
-    const role = gossip.hub === null ? 'hub' : 'follower';
+    const role = gossip.isDiskStalled ? 'disk stalled' : gossip.hub === null ? 'hub' : 'follower';
     return [id, role, String(gossip.entries), gossip.unreached.join(',') || '-', process];
   });
   const refusals = reports.flatMap(({ node }) => describeRefusal(node, reports) ?? []);
