@@ -55,25 +55,40 @@ export class OriginTable {
 export interface Packing {
   table: OriginTable;
   /** How many rows the peer has once all messages arrive, or `undefined` if it can't unpack. */
-  peerRows?: number | undefined;
+  peerRows: number | undefined;
 }
 
 const parseCounts = ({ counts }: GossipBody) => (counts ? counts.split(' ').map(Number) : []);
 
-/** Returns `peerRows` according to a sync request or response. Earlier releases send no table. */
-export function countPeerRows(body: GossipBody, table: OriginTable): number | undefined {
-  if (body.table === undefined) return undefined;
-  return body.table === table.id ? parseCounts(body).length : 0;
+/**
+ * Updates a link's table after a message, and learns from a sync message whether the peer can
+ * unpack. After a rollback, the peer ignores packed messages, because their `ack` is too old.
+ *
+ * @param ack The link's next `ack`. Only the process that sent that message counts.
+ */
+export function updatePacking(
+  packing: Packing,
+  table: OriginTable,
+  ack: number,
+  body: GossipBody | undefined,
+): Packing {
+  if (body?.seq !== ack || !(body.ask || body.has))
+    return table === packing.table ? packing : { ...packing, table };
+  // Earlier releases send no table.
+  if (body.table === undefined) return { table, peerRows: undefined };
+  return { table, peerRows: body.table === table.id ? parseCounts(body).length : 0 };
 }
 
 /** Packs a message. Origins that aren't in the table remain in `news` and `has`. */
 export function pack(
   body: GossipBody,
-  { table, peerRows }: Packing,
+  packing: Packing,
   ownsTable: boolean,
-): GossipBody {
+): { packed: GossipBody; packing: Packing } {
+  const { table, peerRows } = packing;
   const isSync = body.ask || body.has;
-  if (peerRows === undefined) return isSync ? { ...body, table: table.id } : body;
+  if (peerRows === undefined)
+    return { packed: isSync ? { ...body, table: table.id } : body, packing };
   const packed = ownsTable ? packEntries(body, table) : { ...body };
   const { has } = body;
   if (has) {
@@ -86,7 +101,7 @@ export function pack(
   if (ownsTable && first < table.origins.length)
     packed.origins = table.origins.slice(first).map((origin, n) => `${first + n}=${origin}`);
   if (isSync || packed.ids || packed.origins) packed.table = table.id;
-  return packed;
+  return { packed, packing: packed.origins ? { table, peerRows: table.origins.length } : packing };
 }
 
 function packEntries({ news = [], ...rest }: GossipBody, table: OriginTable): GossipBody {

@@ -1,0 +1,33 @@
+import type { Json } from 'maelstate';
+import type { EntryRange, ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
+
+/** Approximate maximum number of entries per message. The rest are sent after the peer responds. */
+const MAX_ENTRIES_PER_MESSAGE = 10_000;
+
+/**
+ * Maximum size of a message's entries, unless it has only one. On a slow link, a larger message
+ * delays probes and the transport's pings until they time out.
+ */
+const MAX_BYTES_PER_MESSAGE = 1_000_000;
+
+/** Returns the entries for the next message to a peer at `version`. */
+export function selectBatch(log: ReplicatedLog, version: VersionVector): EntryRange[] {
+  const ranges = log.since(version, MAX_ENTRIES_PER_MESSAGE);
+  let count = 0;
+  let bytes = 0;
+  for (const { values } of ranges) {
+    for (const value of values) {
+      bytes += countBytes(value);
+      if (bytes > MAX_BYTES_PER_MESSAGE && count > 0) return log.since(version, count);
+      count++;
+    }
+  }
+  return ranges;
+}
+
+/** Returns the size of an entry as UTF-8 JSON, or 0 for a number, as numbers can't fill a message. */
+function countBytes(entry: Json): number {
+  if (typeof entry === 'number') return 0;
+  const text = JSON.stringify(entry) ?? '';
+  return /\P{ASCII}/u.test(text) ? new TextEncoder().encode(text).length : text.length;
+}

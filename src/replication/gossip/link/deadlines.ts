@@ -1,0 +1,65 @@
+import { isPeerLost, type LinkState } from './link-state.ts';
+import { isInStartupGrace } from './settings.ts';
+
+/**
+ * Returns the time at which to send new entries. Entries for a downstream peer are due immediately.
+ * Entries for an upstream peer are batched for `batchMs`, and held for `holdMs` after its last
+ * broadcast.
+ */
+export function getSendTime({ settings, sender, receiver }: LinkState): number {
+  const { batchMs, holdMs } = settings.timing;
+  return settings.isUpstream
+    ? Math.max(sender.oldestUnsentAt + batchMs, receiver.broadcastReceivedAt + holdMs)
+    : sender.oldestUnsentAt;
+}
+
+/** Returns the time at which the peer's acknowledgment of sent entries is overdue. */
+export function getAckDeadline({ settings: { isUpstream, timing }, sender }: LinkState): number {
+  const ackMs = isUpstream ? timing.hubAckMs : timing.followerAckMs;
+  return sender.entriesSentAt + timing.ackGraceMs + ackMs;
+}
+
+/** Returns the time at which to acknowledge entries, if no other message has done so. */
+export function getAckTime({ settings: { isUpstream, timing }, receiver }: LinkState): number {
+  return receiver.entriesReceivedAt + (isUpstream ? timing.followerAckMs : timing.hubAckMs);
+}
+
+/** Returns whether the link exists because this node needs a way around a fault. */
+const isDetour = ({ follows, settings }: LinkState) => follows && !settings.isPrimaryHub;
+
+/**
+ * Returns whether this node probes the peer when it is silent. The primary hub does so only to
+ * inform an operator, because no route depends on whether it notices a lost follower.
+ */
+export const probesSilence = ({ follows, settings }: LinkState): boolean =>
+  follows || settings.isMonitored;
+
+/** Returns how long the peer can be silent before it is probed. */
+export function getMaxSilenceMs(state: LinkState): number {
+  const { isUpstream, timing } = state.settings;
+  const silenceMs = isDetour(state) ? timing.detourProbeMs : timing.maxSilenceMs;
+  // The hub's side waits longer, so that only one side probes an idle link.
+  return isUpstream ? silenceMs : silenceMs + timing.retryMs;
+}
+
+/**
+ * Returns whether to probe a downstream peer during a stream of entries. Such a peer acknowledges
+ * only when the stream pauses, so no other timeout would reveal its loss.
+ */
+export function isStreamProbeDue(state: LinkState): boolean {
+  const { isUpstream, now } = state.settings;
+  if (isUpstream || !probesSilence(state)) return false;
+  return now() - state.detector.heardAt >= getMaxSilenceMs(state);
+}
+
+/**
+ * Returns the delay before a sync request is retried. It backs off exponentially, except that the
+ * primary hub is retried at a constant rate after the startup grace period.
+ */
+export function getSyncRetryDelayMs(state: LinkState): number {
+  const { settings, tries } = state;
+  const { timing } = settings;
+  if (settings.isPrimaryHub && !isInStartupGrace(settings)) return timing.retryMs;
+  if (isPeerLost(state)) return isDetour(state) ? timing.detourProbeMs : timing.maxRetryMs;
+  return Math.min(timing.maxRetryMs, timing.retryMs * 2 ** (tries - 1));
+}

@@ -1,0 +1,134 @@
+import {
+  advanceVersion,
+  type EntryRange,
+  type ReplicatedLog,
+  type VersionVector,
+} from '../crdts/replicated-log.ts';
+import { selectBatch } from './batch.ts';
+import type { LinkSettings } from './settings.ts';
+
+/**
+ * The sending side of a link: which entries the peer has, and which messages it has acknowledged.
+ *
+ * - `sent` only grows. `entriesSeq`, `versionSeq`, and `acknowledged` never exceed it.
+ * - Entries await an acknowledgment exactly while `entriesSeq > acknowledged`.
+ * - `assumedVersion` is optimistic, because it advances when entries are sent. Only the peer's own
+ *   version vector moves it back, which makes the link send the lost entries again.
+ */
+export interface Sender {
+  /** The local node's log. */
+  log: ReplicatedLog;
+  /** The version vector that the peer will have once all in-flight messages arrive. */
+  assumedVersion: VersionVector;
+  /** Whether the last batch was full. The remaining entries wait for the peer's version vector. */
+  hasMore: boolean;
+  /**
+   * The log that the last full batch came from. It is sent completely before any newer entry, or a
+   * stream of small entries would keep a large one out of every batch.
+   */
+  backlog: ReplicatedLog | undefined;
+  /** Sequence number of the last message sent. */
+  sent: number;
+  /** Sequence number of the last message sent that contained entries. */
+  entriesSeq: number;
+  /** Sequence number of the last message sent that contained this node's version vector. */
+  versionSeq: number;
+  /** The highest sequence number that the peer has acknowledged. */
+  acknowledged: number;
+  /** The lowest valid `ack`. Messages with a lower one predate a restart of either node. */
+  minValidAck: number;
+  /** When the acknowledgment timeout for sent entries started. */
+  entriesSentAt: number;
+  /** When the oldest unsent entry was added. */
+  oldestUnsentAt: number;
+}
+
+export function createSender(log: ReplicatedLog, now: number): Sender {
+  // Start numbering at the current time, to avoid reusing numbers from an earlier process or link.
+  const sent = Math.floor(now);
+  return {
+    log,
+    assumedVersion: {},
+    hasMore: false,
+    backlog: undefined,
+    sent,
+    entriesSeq: 0,
+    versionSeq: 0,
+    acknowledged: 0,
+    minValidAck: sent + 1,
+    entriesSentAt: now,
+    oldestUnsentAt: now,
+  };
+}
+
+const hasEntriesAfter = (log: ReplicatedLog, version: VersionVector) =>
+  log.since(version, 1).length > 0;
+
+/** Returns whether entries are ready to send. */
+export const hasUnsentEntries = ({ log, assumedVersion, hasMore }: Sender): boolean =>
+  !hasMore && hasEntriesAfter(log, assumedVersion);
+
+export const hasUnacknowledgedEntries = ({ entriesSeq, acknowledged }: Sender): boolean =>
+  entriesSeq > acknowledged;
+
+/** Returns whether `ack` names a message that this link sent to the peer's current process. */
+export const isValidAck = ({ minValidAck, sent }: Sender, ack: number): boolean =>
+  minValidAck <= ack && ack <= sent;
+
+/** Makes the acknowledgments of all earlier messages invalid, because the peer has restarted. */
+export const startSession = (sender: Sender): Sender => ({
+  ...sender,
+  minValidAck: sender.sent + 1,
+});
+
+/** Records that the node's log has grown. */
+export function updateLog(sender: Sender, log: ReplicatedLog, now: () => number): Sender {
+  return hasUnsentEntries(sender) ? { ...sender, log } : { ...sender, log, oldestUnsentAt: now() };
+}
+
+/** Records a valid `ack`. Progress restarts the timeout of the entries that are still in flight. */
+export function acknowledge(sender: Sender, ack: number, now: number): Sender {
+  return ack > sender.acknowledged ? { ...sender, acknowledged: ack, entriesSentAt: now } : sender;
+}
+
+/** Records that the peer has some entries, because it sent them. */
+export function assumeEntries(sender: Sender, news: readonly EntryRange[]): Sender {
+  return { ...sender, assumedVersion: advanceVersion(sender.assumedVersion, news) };
+}
+
+/** Replaces the assumed version with the peer's own, so that lost entries are sent again. */
+export function adoptVersion(sender: Sender, version: VersionVector): Sender {
+  return { ...sender, assumedVersion: version, entriesSeq: 0, hasMore: false };
+}
+
+/** Takes the entries for the next message. */
+export function takeEntries(
+  sender: Sender,
+  { isUpstream, now }: LinkSettings,
+): { sender: Sender; news: EntryRange[] } {
+  const { log, backlog } = sender;
+  const source = backlog && hasEntriesAfter(backlog, sender.assumedVersion) ? backlog : log;
+  const news = selectBatch(source, sender.assumedVersion);
+  if (news.length === 0) return { sender, news };
+  const assumedVersion = advanceVersion(sender.assumedVersion, news);
+  const hasMore = hasEntriesAfter(log, assumedVersion);
+  // A hub acknowledges with every broadcast, so don't restart the timeout while one is pending.
+  const keepsTimeout = isUpstream && hasUnacknowledgedEntries(sender);
+  return {
+    news,
+    sender: {
+      ...sender,
+      assumedVersion,
+      hasMore,
+      backlog: hasMore ? source : undefined,
+      entriesSeq: sender.sent + 1,
+      entriesSentAt: keepsTimeout ? sender.entriesSentAt : now(),
+    },
+  };
+}
+
+/** Uses up the next sequence number. */
+export function recordSend(sender: Sender, hasVersion: boolean): Sender {
+  const sent = sender.sent + 1;
+  return { ...sender, sent, versionSeq: hasVersion ? sent : sender.versionSeq };
+}

@@ -1,0 +1,78 @@
+import type { Counting, View } from 'maelstate';
+import type { GossipContext } from './context.ts';
+import type { LinkState } from './link/link-state.ts';
+import { hasUnacknowledgedEntries, hasUnsentEntries } from './link/sender.ts';
+import type { GossipBody } from './messages.ts';
+
+/** For some properties of `T`, the value that the model checker compares in their place. */
+type Rules<T> = { [K in keyof T]?: (value: T[K], owner: T, normalize: Counting) => unknown };
+
+const messageRules: Rules<GossipBody> = {
+  seq: (seq, _, normalize) => normalize.sent(seq),
+  ack: (ack, _, normalize) => normalize.received(ack),
+};
+
+const nodeRules: Rules<GossipContext> = {
+  // With more than two nodes, a link can be recreated, and its sequence numbers start at the clock.
+  now: (now, { nodeIds }) => (nodeIds.length > 2 ? now() : undefined),
+  graceEndsAt: (time, { nodeIds }, normalize) =>
+    nodeIds.length === 2 ? undefined : normalize.age(time, 0),
+};
+
+const linkRules: Rules<LinkState> = {
+  settings({ peer, isUpstream, isPrimaryHub, detectsFailure, graceEndsAt }, _, normalize) {
+    // Without failure detection, the grace period affects only the retries to the primary hub.
+    const hasGrace = detectsFailure || isPrimaryHub;
+    return [peer, isUpstream, isPrimaryHub, hasGrace && normalize.age(graceEndsAt, 0)];
+  },
+  sender(sender, { settings: { peer, timing } }, normalize) {
+    const { sent, minValidAck, acknowledged, entriesSeq, versionSeq, ...timed } = sender;
+    const { entriesSentAt, oldestUnsentAt, ...rest } = timed;
+    const isAwaitingAck = hasUnacknowledgedEntries(sender);
+    return [
+      rest,
+      normalize.sent(sent, peer),
+      normalize.sent(minValidAck, peer),
+      isAwaitingAck && normalize.sent(acknowledged, peer),
+      isAwaitingAck && normalize.sent(entriesSeq, peer),
+      isAwaitingAck && normalize.age(entriesSentAt, timing.maxRetryMs),
+      versionSeq > acknowledged && normalize.sent(versionSeq, peer),
+      hasUnsentEntries(sender) && normalize.age(oldestUnsentAt, timing.maxRetryMs),
+    ];
+  },
+  receiver(receiver, { settings: { peer, timing } }, normalize) {
+    const { received, entriesReceivedAt, broadcastReceivedAt, ...rest } = receiver;
+    return [
+      rest,
+      normalize.received(received, peer),
+      rest.owesAck && normalize.age(entriesReceivedAt, timing.maxRetryMs),
+      normalize.age(broadcastReceivedAt, timing.maxRetryMs),
+    ];
+  },
+  detector({ probes, roundTripMs, heardAt }, { settings }, normalize) {
+    if (!settings.detectsFailure) return undefined;
+    const normalizeAge = (time: number) => normalize.age(time, settings.timing.maxSilenceMs);
+    const normalizedProbes = probes.map(({ seq, sentAt, isRequest }) => {
+      return [normalize.sent(seq, settings.peer), normalizeAge(sentAt), isRequest];
+    });
+    return [normalizedProbes, roundTripMs, normalizeAge(heardAt)];
+  },
+  tries: (tries) => Math.min(tries, 4), // The retry delay reaches its maximum at 4 attempts.
+  syncRequestedAt: (time, { isPeerVersionUnknown, settings }, normalize) =>
+    isPeerVersionUnknown && normalize.age(time, settings.timing.retryMs / 2),
+};
+
+/** Selects an object's rules. Entries are JSON, so they can't look like a node or a link. */
+function getRules(owner: Partial<GossipContext & LinkState>): Rules<any> {
+  if (typeof owner.now === 'function') return nodeRules;
+  return typeof owner.settings?.now === 'function' ? linkRules : messageRules;
+}
+
+/**
+ * The state abstraction for the model checker (see `View.counts`). It normalizes sequence numbers
+ * and timestamps, and omits fields that can no longer affect behavior.
+ */
+export const counts: NonNullable<View<never>['counts']> = (name, value, owner, normalize) => {
+  const rules = getRules(owner);
+  return Object.hasOwn(rules, name) ? rules[name]!(value, owner, normalize) : value;
+};
