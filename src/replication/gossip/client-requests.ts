@@ -46,11 +46,11 @@ function answerRequest(
   event: RequestEvent,
   enqueue: Enqueue,
 ): void {
-  const { log, ahead, origin } = context;
+  const { log, latestLog, origin } = context;
   const { type, body } = event;
   const isReadOnly = isRead?.(body);
   // A write sees unsynced entries. This is safe because its reply waits until they are synced.
-  const result = handler(value.valueOf(isReadOnly ? log : ahead), body);
+  const result = handler(value.valueOf(isReadOnly ? log : latestLog), body);
   if (result === undefined || result === null)
     throw new TypeError(`answer.${type} must return { change, reply }, but returned ${result}`);
   if (discardPromise(result)) {
@@ -60,8 +60,8 @@ function answerRequest(
   }
   const { change, reply } = result;
   if (isReadOnly) return enqueue.emit(responseTo(event, reply));
-  const entry = change === undefined ? undefined : value.entryOf(ahead, change, origin);
-  const upTo = ahead.count(origin) + 1;
+  const entry = change === undefined ? undefined : value.entryOf(latestLog, change, origin);
+  const upTo = latestLog.count(origin) + 1;
   const ranges = entry === undefined ? [] : [{ origin, upTo, values: [entry] }];
   applyStoreResult(context, appendToLog(context, ranges, event, reply), enqueue);
 }

@@ -108,7 +108,7 @@ export function defineReplicated<const R extends Requests, V, C>(
     machine: ({ staleness: budgetMs }) => fast(createGossipMachine({ ...service, name }, budgetMs)),
     stores: true,
     migrations: createGossipMigrations(value.nothing),
-    remembered: ({ ahead }: GossipContext) => ahead.since({}) as unknown as Json,
+    remembered: ({ latestLog }: GossipContext) => latestLog.since({}) as unknown as Json,
     countKnown: countEntries,
   });
   return Object.assign(node, {

@@ -35,6 +35,8 @@ export interface LogStorage<L extends ReplicatedLog = ReplicatedLog> {
   /** The synced entries. */
   log: L;
   /** All entries, including those that aren't synced yet. */
+  latestLog: L;
+  /** @deprecated Use `latestLog`. */
   ahead: L;
   pending: List<PendingWrite<L>>;
   /** The number of records appended since the node started. */
@@ -59,7 +61,15 @@ export function restoreLogStorage<L extends ReplicatedLog>(
   const ranges = [...((kept?.snapshot ?? []) as Json[]), ...(kept?.records ?? [])];
   const log = emptyLog.merge(ranges as unknown as EntryRange[]);
   const hasDisk = kept !== undefined;
-  return { hasDisk, log, ahead: log, pending: List.of(), appended: 0, written: log.size };
+  return {
+    hasDisk,
+    log,
+    latestLog: log,
+    ahead: log,
+    pending: List.of(),
+    appended: 0,
+    written: log.size,
+  };
 }
 
 /**
@@ -67,21 +77,25 @@ export function restoreLogStorage<L extends ReplicatedLog>(
  * immediately if the node has no disk.
  */
 export function appendToLog<L extends ReplicatedLog>(
-  { hasDisk, ahead, pending, appended, written }: LogStorage<L>,
+  { hasDisk, latestLog, pending, appended, written }: LogStorage<L>,
   ranges: readonly EntryRange[],
   request?: RequestEvent,
   reply?: object,
 ): LogStorageUpdate<L> {
-  const log = ahead.merge(ranges);
+  const log = latestLog.merge(ranges);
   // A request that adds no entries must still wait for pending writes, because it may have read
   // them.
   if (!hasDisk || (ranges.length === 0 && pending.length === 0)) {
-    return { stored: { log, ahead: log }, emitted: request ? [responseTo(request, reply)] : [] };
+    return {
+      stored: { log, latestLog: log, ahead: log },
+      emitted: request ? [responseTo(request, reply)] : [],
+    };
   }
   const upTo = appended + ranges.length;
   const count = ranges.reduce((sum, { values }) => sum + values.length, 0);
   return {
     stored: {
+      latestLog: log,
       ahead: log,
       pending: pending.append({ upTo, log, ...(request && { request, reply }) }),
       appended: upTo,
@@ -97,7 +111,7 @@ export function appendToLog<L extends ReplicatedLog>(
  * needed.
  */
 export function completeSyncedWrites<L extends ReplicatedLog>(
-  { log, ahead, pending, written }: LogStorage<L>,
+  { log, latestLog, pending, written }: LogStorage<L>,
   upTo: number,
 ): LogStorageUpdate<L> {
   const writes = pending.toJSON();
@@ -106,14 +120,14 @@ export function completeSyncedWrites<L extends ReplicatedLog>(
   const emitted: LogStorageUpdate<L>['emitted'] = syncedWrites.flatMap(({ request, reply }) =>
     request ? responseTo(request, reply) : [],
   );
-  const shouldCompact = written > 2 * ahead.size + COMPACTION_SLACK_ENTRIES;
+  const shouldCompact = written > 2 * latestLog.size + COMPACTION_SLACK_ENTRIES;
   if (shouldCompact)
-    emitted.push({ type: 'disk.snapshot', snapshot: ahead.since({}) as unknown as Json });
+    emitted.push({ type: 'disk.snapshot', snapshot: latestLog.since({}) as unknown as Json });
   return {
     stored: {
       log: syncedWrites.at(-1)?.log ?? log,
       pending: List.of(firstUnsyncedIndex === -1 ? [] : writes.slice(firstUnsyncedIndex)),
-      ...(shouldCompact && { written: ahead.size }),
+      ...(shouldCompact && { written: latestLog.size }),
     },
     emitted,
   };

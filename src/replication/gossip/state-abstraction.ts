@@ -17,6 +17,7 @@ const nodeRules: Rules<GossipContext> = {
   now: (now, { nodeIds }) => (nodeIds.length > 2 ? now() : undefined),
   graceEndsAt: (time, { nodeIds }, normalize) =>
     nodeIds.length === 2 ? undefined : normalize.age(time, 0),
+  ahead: () => undefined, // The same object as `latestLog`.
 };
 
 const linkRules: Rules<LinkState> = {
