@@ -3,8 +3,9 @@ import { enqueueActions } from 'xstate';
 import { callHandler, discardPromise, HandlerFailure } from '../call-handler.ts';
 import type { Requests } from '../raft/service.ts';
 import type { Enqueue, GossipContext } from './context.ts';
+import type { EntryRange } from './crdts/replicated-log.ts';
 import { appendToLog } from './log-storage.ts';
-import type { ReplicatedValue } from './replicated-values.ts';
+import { raiseToClock, type ReplicatedValue } from './replicated-values.ts';
 import type { DiskStalledEvent } from './slow-disk.ts';
 import { applyStoreResult } from './update-log.ts';
 
@@ -35,6 +36,18 @@ function warnAboutPromise(
   enqueue.emit({ type: 'log', text, level: 'warning' });
 }
 
+/** Returns the range with a change's entry, or no range if the change has no effect. */
+function createRanges(
+  value: NamedService['value'],
+  change: unknown,
+  context: GossipContext,
+): EntryRange[] {
+  const { latestLog, origin, now, wallClock = now } = context;
+  const entry = value.entryOf(raiseToClock(latestLog, wallClock), change, origin);
+  if (entry === undefined) return [];
+  return [{ origin, upTo: latestLog.count(origin) + 1, values: [entry] }];
+}
+
 /**
  * Serves a read immediately from the synced log. For other requests, stores the change and defers
  * the reply until the change is on disk. If the service's code throws, nothing is stored or sent.
@@ -46,7 +59,7 @@ function answerRequest(
   event: RequestEvent,
   enqueue: Enqueue,
 ): void {
-  const { log, latestLog, origin } = context;
+  const { log, latestLog } = context;
   const { type, body } = event;
   const isReadOnly = isRead?.(body);
   // A write sees unsynced entries. This is safe because its reply waits until they are synced.
@@ -60,9 +73,7 @@ function answerRequest(
   }
   const { change, reply } = result;
   if (isReadOnly) return enqueue.emit(responseTo(event, reply));
-  const entry = change === undefined ? undefined : value.entryOf(latestLog, change, origin);
-  const upTo = latestLog.count(origin) + 1;
-  const ranges = entry === undefined ? [] : [{ origin, upTo, values: [entry] }];
+  const ranges = change === undefined ? [] : createRanges(value, change, context);
   applyStoreResult(context, appendToLog(context, ranges, event, reply), enqueue);
 }
 

@@ -84,6 +84,7 @@ export interface AvailableNode<R extends Requests = Requests> extends NodeDefini
  *
  * @example
  * export default defineReplicated({
+ *   name: 'likes',
  *   requests: { like: request(), likes: request({}, { count: Type.Integer() }) },
  *   value: counter,
  *   answer: {

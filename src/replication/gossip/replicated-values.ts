@@ -27,6 +27,7 @@ export interface ReplicatedValue<V, C, L extends ReplicatedLog = any> {
  *
  * @example
  * defineReplicated({
+ *   name: 'tags',
  *   requests: { add: request({ element: Type.String() }) },
  *   value: growingSet,
  *   answer: { add: (_, { element }) => ({ change: element, reply: {} }) },
@@ -56,10 +57,12 @@ export const counter: ReplicatedValue<number, number, CounterLog> = {
 
 /**
  * Creates a last-writer-wins map. A change is an object with new values for one or more keys, which
- * are applied atomically. For each key, the write with the highest Lamport timestamp wins.
+ * are applied atomically. A write replaces every write that its node has received. Between other
+ * writes of a key, the nodes' clocks decide.
  *
  * @example
  * defineReplicated({
+ *   name: 'flags',
  *   requests: { enable: request({ flag: Type.String() }) },
  *   value: lastWriterWins<boolean>(),
  *   answer: { enable: (_, { flag }) => ({ change: { [flag]: true }, reply: {} }) },
@@ -68,7 +71,7 @@ export const counter: ReplicatedValue<number, number, CounterLog> = {
 export function lastWriterWins<T extends Json>() {
   type Values = Readonly<Record<string, T>>;
   const value: ReplicatedValue<Values, Values, EntryLog<Registers>> = {
-    nothing: EntryLog.of(Registers.empty),
+    nothing: EntryLog.of(Registers.emptyWithClock),
     valueOf: ({ values }) => values.toRecord() as Values,
     entryOf: ({ values }, change, origin) =>
       values.writesOf(
@@ -77,4 +80,16 @@ export function lastWriterWins<T extends Json>() {
       ),
   };
   return value;
+}
+
+/** Returns whether a log belongs to `lastWriterWins`, whose timestamps follow the system clock. */
+export const usesClock = (log: ReplicatedLog): log is EntryLog<Registers> =>
+  log instanceof EntryLog && log.values instanceof Registers && log.values.usesClock;
+
+/**
+ * Returns the log to pass to `entryOf`. The time travels in the log, because a program's `entryOf`
+ * may have a parameter of its own, or wrap the built-in one.
+ */
+export function raiseToClock(log: ReplicatedLog, clock: () => number): ReplicatedLog {
+  return usesClock(log) ? log.withValues(log.values.raiseTime(clock())) : log;
 }

@@ -3,6 +3,7 @@ import type { GossipContext } from './context.ts';
 import type { LinkState } from './link/link-state.ts';
 import { hasUnacknowledgedEntries, hasUnsentEntries } from './link/sender.ts';
 import type { GossipBody } from './messages.ts';
+import { usesClock } from './replicated-values.ts';
 
 /** For some properties of `T`, the value that the model checker compares in their place. */
 type Rules<T> = { [K in keyof T]?: (value: T[K], owner: T, normalize: Counting) => unknown };
@@ -14,7 +15,8 @@ const messageRules: Rules<GossipBody> = {
 
 const nodeRules: Rules<GossipContext> = {
   // With more than two nodes, a link can be recreated, and its sequence numbers start at the clock.
-  now: (now, { nodeIds }) => (nodeIds.length > 2 ? now() : undefined),
+  // So does the timestamp of a map's next write.
+  now: (now, { nodeIds, log }) => (nodeIds.length > 2 || usesClock(log) ? now() : undefined),
   graceEndsAt: (time, { nodeIds }, normalize) =>
     nodeIds.length === 2 ? undefined : normalize.age(time, 0),
   ahead: () => undefined, // The same object as `latestLog`.
