@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import {
+  counter,
   defineReplicated,
   growingSet,
   Json,
@@ -35,3 +36,10 @@ test('sets and registers keep an entry that arrives after a gap', async () => {
   const write = { time: 2, by: 'n1:1', writes: [['x', 10]] };
   expect(await receive(lastWriterWins(), [write])).toEqual({ x: 10 });
 });
+
+test.each<[Json]>([['ann'], ['7'], [null], [[7]], [{ time: 1 }]])(
+  'a counter treats the entry %j as 0',
+  async (entry) => {
+    expect(await receive(counter, [entry])).toBe(0);
+  },
+);
