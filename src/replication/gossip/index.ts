@@ -9,3 +9,4 @@ export { counter, growingSet, lastWriterWins, type ReplicatedValue } from './rep
 export { view } from './view.ts';
 export { EntryLog } from './crdts/entry-log.ts';
 export { MicroOperations, Registers } from './crdts/registers.ts';
+export type { EntryRange, ReplicatedLog, VersionVector } from './crdts/replicated-log.ts';
