@@ -4,6 +4,7 @@ import { callHandler, discardPromise, HandlerFailure } from '../call-handler.ts'
 import type { Requests } from '../raft/service.ts';
 import type { Enqueue, GossipContext } from './context.ts';
 import type { EntryRange } from './crdts/replicated-log.ts';
+import { checkEntrySize } from './limits/entry-size.ts';
 import { appendToLog } from './log-storage.ts';
 import { raiseToClock, type ReplicatedValue } from './replicated-values.ts';
 import type { DiskStalledEvent } from './slow-disk.ts';
@@ -45,6 +46,7 @@ function createRanges(
   const { latestLog, origin, now, wallClock = now } = context;
   const entry = value.entryOf(raiseToClock(latestLog, wallClock), change, origin);
   if (entry === undefined) return [];
+  checkEntrySize(entry, context.maxEntryBytes);
   return [{ origin, upTo: latestLog.count(origin) + 1, values: [entry] }];
 }
 

@@ -1,5 +1,5 @@
-import type { Json } from 'maelstate';
 import type { EntryRange, ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
+import { countBytes } from '../limits/entry-size.ts';
 
 /** Approximate maximum number of entries per message. The rest are sent after the peer responds. */
 const MAX_ENTRIES_PER_MESSAGE = 10_000;
@@ -23,11 +23,4 @@ export function selectBatch(log: ReplicatedLog, version: VersionVector): EntryRa
     }
   }
   return ranges;
-}
-
-/** Returns the size of an entry as UTF-8 JSON, or 0 for a number, as numbers can't fill a message. */
-function countBytes(entry: Json): number {
-  if (typeof entry === 'number') return 0;
-  const text = JSON.stringify(entry) ?? '';
-  return /\P{ASCII}/u.test(text) ? new TextEncoder().encode(text).length : text.length;
 }
