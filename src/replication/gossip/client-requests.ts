@@ -5,10 +5,10 @@ import type { Requests } from '../raft/service.ts';
 import type { Enqueue, GossipContext } from './context.ts';
 import type { EntryRange } from './crdts/replicated-log.ts';
 import { checkEntrySize } from './limits/entry-size.ts';
-import { appendToLog } from './log-storage.ts';
+import { checkLogMemory } from './limits/log-memory.ts';
 import { raiseToClock, type ReplicatedValue } from './replicated-values.ts';
 import type { DiskStalledEvent } from './slow-disk.ts';
-import { applyStoreResult } from './update-log.ts';
+import { storeEntries } from './update-log.ts';
 
 type Handler = (value: any, request: any) => { change?: unknown; reply: object };
 
@@ -47,6 +47,7 @@ function createRanges(
   const entry = value.entryOf(raiseToClock(latestLog, wallClock), change, origin);
   if (entry === undefined) return [];
   checkEntrySize(entry, context.maxEntryBytes);
+  checkLogMemory(context);
   return [{ origin, upTo: latestLog.count(origin) + 1, values: [entry] }];
 }
 
@@ -76,7 +77,7 @@ function answerRequest(
   const { change, reply } = result;
   if (isReadOnly) return enqueue.emit(responseTo(event, reply));
   const ranges = change === undefined ? [] : createRanges(value, change, context);
-  applyStoreResult(context, appendToLog(context, ranges, event, reply), enqueue);
+  storeEntries(context, ranges, enqueue, event, reply);
 }
 
 function rejectRequest(
@@ -87,7 +88,7 @@ function rejectRequest(
 ): void {
   if (problem) enqueue.emit({ type: 'log', text: problem, level: 'error' });
   // The error can depend on unsynced entries, so it waits until they are synced.
-  applyStoreResult(context, appendToLog(context, [], event, reply), enqueue);
+  storeEntries(context, [], enqueue, event, reply);
 }
 
 /** Creates the action that serves one type of client request. */
