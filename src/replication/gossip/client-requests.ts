@@ -1,7 +1,7 @@
 import { type RequestEvent, responseTo } from 'maelstate';
 import { enqueueActions } from 'xstate';
 import { callHandler, discardPromise, HandlerFailure } from '../call-handler.ts';
-import type { Requests } from '../raft/service.ts';
+import type { Requests } from '../requests.ts';
 import type { Enqueue, GossipContext } from './context.ts';
 import type { EntryRange } from './crdts/replicated-log.ts';
 import { checkEntrySize } from './limits/entry-size.ts';

@@ -2,7 +2,7 @@ import { defineNode, type Json, type NodeDefinition, type RpcError, Type } from 
 import { fast } from 'maelstate/fast';
 import { MAX_TIMER_DELAY_MS } from '../../node/wire/timer-limit.ts';
 import { createGossipMigrations } from './migrations.ts';
-import type { CommandOf, ReceivedCommand, Reply, Requests } from '../raft/service.ts';
+import type { CommandOf, ReceivedCommand, Reply, Requests } from '../requests.ts';
 import type { GossipContext } from './context.ts';
 import { createGossipMachine } from './gossip.ts';
 import { gossipMessages } from './messages.ts';

@@ -3,13 +3,6 @@ export { Json, recordOf, request, RpcError, Type } from 'maelstate';
 export { defineService, type ServiceNode } from './define-service.ts';
 export { List } from '../collections/list.ts';
 export { VersionedMap } from '../collections/versioned-map.ts';
+export type { CommandOf, Reply, Requests } from '../requests.ts';
 export { view } from './view.ts';
-export type {
-  AppliedEvent,
-  CommandOf,
-  Moment,
-  Outcome,
-  Reply,
-  Requests,
-  Service,
-} from './service.ts';
+export type { AppliedEvent, Moment, Outcome, Service } from './service.ts';
