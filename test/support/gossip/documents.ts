@@ -1,0 +1,33 @@
+import {
+  defineReplicated,
+  growingSet,
+  Json,
+  lastWriterWins,
+  type ReplicatedValue,
+  request,
+  Type,
+} from 'maelstate/gossip';
+
+const map = lastWriterWins<string>();
+
+/** The map as a list of texts, each of which is stored under its own ID. */
+const textsInMap: ReplicatedValue<string[], string> = {
+  nothing: map.nothing,
+  valueOf: (log) => Object.values(map.valueOf(log)),
+  entryOf: (log, text, origin) => map.entryOf(log, { [Number.parseInt(text)]: text }, origin),
+};
+
+/** Stores texts that start with an ID, in the data type that the variable `DATA_TYPE` names. */
+export default defineReplicated({
+  name: 'documents',
+  requests: { add: request({ text: Type.String() }), read: request({}, { texts: Json }) },
+  isRead: ({ type }) => type === 'read',
+  value: (process.env['DATA_TYPE'] === 'set' ? growingSet : textsInMap) as ReplicatedValue<
+    any,
+    any
+  >,
+  answer: {
+    add: (_, { text }) => ({ change: text, reply: {} }),
+    read: (texts) => ({ reply: { texts } }),
+  },
+});
