@@ -6,6 +6,7 @@ import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
 import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { CURRENT_RELEASE, PREVIOUS_RELEASE, withReleases } from '../../support/releases.ts';
+import { some } from '../../support/runs.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 // The first two tests follow docs/how-to/operations/gossip.md.
@@ -19,11 +20,12 @@ describeOnNats('a gossip service', () => {
   afterEach(() => Promise.all(started.splice(0).map((node) => node.end())).then(() => {}));
   afterAll(() => server.stop());
 
-  function createCluster(name: string) {
+  function createCluster(name: string, hasDisks = true) {
     const location = ['--nats', server.url, '--cluster', name];
     const dataDir = join(cli.folder, name);
     const start = async (id: string, nodes = 'n0,n1,n2', release = CURRENT_RELEASE) => {
-      const args = ['--id', id, '--nodes', nodes, '--port', '0', '--data-dir', dataDir];
+      const args = ['--id', id, '--nodes', nodes, '--port', '0'];
+      if (hasDisks) args.push('--data-dir', dataDir);
       // The earlier releases have no built nodes, so their command bundles the source.
       const flags = join(
         release,
@@ -96,42 +98,77 @@ describeOnNats('a gossip service', () => {
     await empty.waitForFlag('dark');
   });
 
-  withReleases()('during a rolling upgrade', () => {
-    test('loses no acknowledged write', async () => {
-      const { start } = createCluster('upgraded');
-      const ids = ['n0', 'n1', 'n2'];
-      const nodes = await Promise.all(ids.map((id) => start(id, ids.join(), PREVIOUS_RELEASE)));
-      const acknowledged: string[] = [];
-      const load = new AbortController();
-      const writers = ids.map(async (id, index) => {
-        for (let count = 0; started.length > 0 && !load.signal.aborted; count++) {
-          const flag = `${id}-${count}`;
+  test('stays ready while NATS is down, and shows the lost connection in its metrics', async () => {
+    const { start } = createCluster('disconnected');
+    const { address, get, turnOn } = await start('n0', 'n0,n1');
+    const waitForGauge = (value: number) =>
+      waitUntil(async () => (await get('metrics')).includes(`nats_disconnected ${value}`));
+    await waitForGauge(0);
+    await server.kill();
+    try {
+      await waitForGauge(1);
+      expect([(await turnOn('dark')).status, (await fetch(`${address}/ready`)).status]).toEqual([
+        200, 200,
+      ]);
+    } finally {
+      await server.restart();
+    }
+    await waitForGauge(0);
+  });
+
+  withReleases()('during a rolling upgrade and a rollback', () => {
+    test.each(some(['with', 'without'], 1))(
+      'loses no acknowledged write %s disks',
+      async (disks) => {
+        const { start } = createCluster(`upgraded-${disks}`, disks === 'with');
+        const ids = ['n0', 'n1', 'n2'];
+        const nodes = await Promise.all(ids.map((id) => start(id, ids.join(), PREVIOUS_RELEASE)));
+        const acknowledged: string[] = [];
+        const load = new AbortController();
+        const lastWrites: Promise<unknown>[] = [];
+        let drained: number | undefined;
+        const write = async (index: number, flag: string) => {
           const reply = await nodes[index]!.turnOn(flag).catch(() => undefined); // The node may be restarting.
           if (reply?.ok) acknowledged.push(flag);
-          await delay(10);
-        }
-      });
-      const waitUntilReplicated = async () => {
-        const expected = [...acknowledged];
-        for (const { readFlags } of nodes) {
-          await waitUntil(async () => {
-            const flags = await readFlags();
-            return expected.every((flag) => flag in flags);
-          });
-        }
-      };
+        };
+        const writers = ids.map(async (id, index) => {
+          for (let count = 0; started.length > 0 && !load.signal.aborted; count++) {
+            if (index !== drained) await (lastWrites[index] = write(index, `${id}-${count}`));
+            await delay(10);
+          }
+        });
+        const waitUntilReplicated = async () => {
+          const expected = [...acknowledged];
+          for (const { readFlags } of nodes) {
+            await waitUntil(async () => {
+              const flags = await readFlags();
+              return expected.every((flag) => flag in flags);
+            });
+          }
+        };
 
-      for (const index of [1, 0, 2]) {
-        await nodes[index]!.node.end('SIGTERM');
-        nodes[index] = await start(ids[index]!);
-        const target = acknowledged.length + 100;
-        await waitUntil(() => acknowledged.length >= target);
+        for (const release of [CURRENT_RELEASE, PREVIOUS_RELEASE]) {
+          for (const index of [1, 0, 2]) {
+            if (disks === 'without') {
+              // A node without a disk takes its unsent writes with it.
+              drained = index;
+              await lastWrites[index];
+              await waitUntilReplicated();
+            }
+            await nodes[index]!.node.end('SIGTERM');
+            nodes[index] = await start(ids[index]!, ids.join(), release);
+            drained = undefined;
+            const target = acknowledged.length + 100;
+            await waitUntil(() => acknowledged.length >= target);
+            await waitUntilReplicated();
+          }
+        }
+        load.abort();
+        await Promise.all(writers);
         await waitUntilReplicated();
-      }
-      load.abort();
-      await Promise.all(writers);
-      await waitUntilReplicated();
-      expect(new Set(acknowledged.map((flag) => flag.split('-')[0]))).toEqual(new Set(ids));
-    });
+        expect(new Set(acknowledged.map((flag) => flag.split('-')[0]))).toEqual(new Set(ids));
+      },
+      300_000,
+    );
   });
 });
