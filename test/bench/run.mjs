@@ -8,6 +8,7 @@ const benchmarks = {
   simulator: ['CPU time and memory of simulated tests', 'simulator.mjs'],
   messages: ['Broadcast messages per operation and latency', 'gossip/messages.mjs'],
   faults: ['Gossip convergence time and cost while a fault lasts', 'gossip/faults.mjs'],
+  scale: ['Gossip with large clusters, and with a backlog on a narrow link', 'gossip/scale.mjs'],
   growth: ['Cost of a broadcast as the stored set grows', 'gossip/growth.mjs'],
   raft: ['Raft messages, latency, and failover time', 'raft/raft.mjs'],
   nodes: ['Every example node under its challenge workload', 'nodes.mjs'],

@@ -27,6 +27,7 @@ class Host {
   /** How far the node's system clock is ahead. */
   skewMs = 0;
   receivedBytes = 0;
+  receivedMessages = 0;
   logs: string[] = [];
   busyUntil = { sending: 0, receiving: 0 };
 }
@@ -41,6 +42,8 @@ export class GossipCluster {
   time = 0;
   /** Returns the delay of each copy of a message. An empty list drops the message. */
   getDelays: (from: number, to: number, body: any) => number[] = () => [10];
+  /** Runs a node's handler of a message or a timer. A benchmark can replace it to measure the node. */
+  runOn = (_node: number, handle: () => void) => handle();
   readonly #node: NodeDefinition;
   readonly #machine: any;
   readonly #options: ClusterOptions;
@@ -112,7 +115,8 @@ export class GossipCluster {
       ...(isService && { memory: () => ({ used: 0, limit: Infinity }) }),
     };
     const clock = {
-      setTimeout: (run: () => void, ms: number) => this.schedule(Math.ceil(ms), run),
+      setTimeout: (run: () => void, ms: number) =>
+        this.schedule(Math.ceil(ms), () => this.runOn(node, run)),
       clearTimeout: (task?: Task) => void (task && (task.run = undefined)),
     };
     const actor: AnyActor = (host.actor = createActor(this.#machine, { input, clock }));
@@ -146,6 +150,7 @@ export class GossipCluster {
     const to = this.ids.indexOf(dest);
     const receive = () => {
       this.hosts[to]!.receivedBytes += text.length;
+      this.hosts[to]!.receivedMessages++;
       this.#deliver(this.ids[from]!, to, body);
     };
     const sendingMs = this.#transfer(from, 'sending', text.length);
@@ -165,8 +170,10 @@ export class GossipCluster {
   }
 
   #deliver(src: string, to: number, body: any): void {
-    const event = this.#machine.schemas.decode({ src, dest: this.ids[to], body });
-    if (event.type !== body.type) throw new Error(`n${to} rejects ${JSON.stringify(body)}`);
-    this.hosts[to]!.actor?.send(event);
+    this.runOn(to, () => {
+      const event = this.#machine.schemas.decode({ src, dest: this.ids[to], body });
+      if (event.type !== body.type) throw new Error(`n${to} rejects ${JSON.stringify(body)}`);
+      this.hosts[to]!.actor?.send(event);
+    });
   }
 }
