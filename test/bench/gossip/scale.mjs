@@ -1,10 +1,13 @@
-// `npm run bench -- scale` measures what a large cluster costs its hub, and how long a node takes to
-// get a backlog over a narrow link. It runs in simulated time.
+// `npm run bench -- scale` measures what a large cluster costs its hub, how long a node takes to get
+// a backlog over a narrow link, and how a map's log grows. It runs in simulated time.
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import 'maelstate/typescript';
 import { median, printTable } from '../support/compare.mjs';
 
 const { GossipCluster } = await import('../../support/gossip/cluster.ts');
 const { default: gSet } = await import('../../../machines/g-set/g-set.ts');
+const { default: flags } = await import('../../../machines/flags/flags.ts');
 
 const SECONDS = 20;
 const WRITES_PER_SECOND = 50;
@@ -69,6 +72,27 @@ function measureBacklog(megabitsPerSecond) {
   ];
 }
 
+function measureGrowth(writes) {
+  setFlagsFromString('--expose-gc');
+  const collectGarbage = runInNewContext('gc');
+  const getHeapBytes = () => (collectGarbage(), process.memoryUsage().heapUsed);
+  const cluster = new GossipCluster(flags, { nodeCount: 1, hasDisks: true, isService: true });
+  const [host] = cluster.hosts;
+  cluster.start(0);
+  const before = getHeapBytes();
+  for (let index = 0; index < writes; index++) {
+    cluster.ask(0, { type: 'turn', flag: `flag-${index % 100}`, on: index % 3 === 0 });
+    cluster.run(10);
+  }
+  const text = JSON.stringify(host.disk);
+  const diskBytes = text.length;
+  host.disk = JSON.parse(text);
+  cluster.start(0);
+  const heapBytes = getHeapBytes() - before - text.length;
+  const { logBytes } = host.actor.getSnapshot().context;
+  return [diskBytes, heapBytes, logBytes].map((bytes) => (bytes / writes).toFixed(0));
+}
+
 measureCluster(25); // Lets V8 optimize the code.
 printTable([
   ['nodes', 'messages/write', 'bytes/write', "hub's CPU time per second", 'relative to a follower'],
@@ -78,4 +102,14 @@ process.stdout.write('\n');
 printTable([
   ['25 MB backlog', 'time', 'relative to one transfer', 'bytes, relative to the backlog'],
   ...[100, 10, 5, 2].map(measureBacklog),
+]);
+process.stdout.write('\n');
+printTable([
+  [
+    'bytes per write to a map',
+    'records on disk',
+    'heap after a restart',
+    'counted toward the limit',
+  ],
+  ['flags', ...measureGrowth(50_000)],
 ]);
