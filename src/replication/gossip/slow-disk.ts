@@ -11,21 +11,6 @@ import { computeGossipTiming } from './timing.ts';
  *   around it.
  */
 
-/** The part of a node's context that these rules use. */
-export interface SlowDiskState {
-  /** Full batches, at most one per peer, that wait until `upTo` records have been synced. */
-  batches: readonly (Incoming & { upTo: number })[];
-  /** Whether writes are pending, and the disk has synced none for `maxProbeTimeoutMs`. */
-  isDiskStalled: boolean;
-}
-
-export const initialSlowDiskState: SlowDiskState = { batches: [], isDiskStalled: false };
-
-/** The event that a node sends to itself when its disk stalls. */
-export interface DiskStalledEvent {
-  type: 'disk.stalled';
-}
-
 const STALL_TIMER_ID = 'disk.stalled';
 
 const getStallMs = ({ budgetMs }: GossipContext) => computeGossipTiming(budgetMs).maxProbeTimeoutMs;

@@ -2,9 +2,9 @@
 // a backlog over a narrow link, and how a map's log grows. It runs in simulated time.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import 'maelstate/typescript';
 import { median, printTable } from '../support/compare.mjs';
 
+await import('maelstate/typescript');
 const { GossipCluster } = await import('../../support/gossip/cluster.ts');
 const { default: gSet } = await import('../../../machines/g-set/g-set.ts');
 const { default: flags } = await import('../../../machines/flags/flags.ts');
