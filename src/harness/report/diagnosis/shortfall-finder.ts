@@ -2,6 +2,7 @@ import type { Evidence } from '../../checkers/finding.ts';
 import { isClient } from '../../cluster/network/network.ts';
 import { isService } from '../../cluster/services/services.ts';
 import { formatWordList } from '../../utils/format.ts';
+import { groupBy } from '../../utils/group-by.ts';
 import { getNodeForProcess } from '../../runner/test-options.ts';
 import type { RecordedRun } from '../recording/record-run.ts';
 import {
@@ -83,13 +84,17 @@ export function createShortfallFinder(
       partitions.some((period) => isSenderBlocked(node, endedAt, period)),
     );
     if (getMaxEffect(missed, missingAmount) < Math.abs(missingAmount)) return [];
-    const senders = formatWordList(
-      [...new Set(partitions.flatMap(({ blockedSenders }) => blockedSenders))].toSorted(),
-    );
-    const periods = partitions.map(
-      ({ from, to }) => `from ${formatReportTime(from)} to ${formatReportTime(to)}`,
-    );
-    const explanation = `A partition blocked messages from ${senders} to ${reader} ${formatWordList(periods)}. The adds accepted by ${senders} during that time total ${sumDeltas(missed)}`;
+    const groups = [
+      ...groupBy(partitions, ({ blockedSenders }) => formatWordList(blockedSenders.toSorted())),
+    ];
+    const clauses = groups.map(([senders, periods]) => {
+      const times = periods.map(
+        ({ from, to }) => `from ${formatReportTime(from)} to ${formatReportTime(to)}`,
+      );
+      return `from ${senders} to ${reader} ${formatWordList(times)}`;
+    });
+    const senders = groups.length === 1 ? groups[0]![0] : 'the blocked nodes';
+    const explanation = `A partition blocked messages ${clauses.join(', and ')}. The adds accepted by ${senders} during that time total ${sumDeltas(missed)}`;
     return [
       { ...toExplanation(explanation, sumDeltas(missed), missingAmount), operations: missed },
     ];

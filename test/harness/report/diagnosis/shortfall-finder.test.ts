@@ -71,6 +71,14 @@ it('the shortfall finder reports the partition during which the missing adds wer
   expect(explain([], [replication])).toBeUndefined();
 });
 
+it('the shortfall finder names the blocked senders of each partition separately', () => {
+  const later = { ...partition, from: 4, to: 5, cuts: { n2: ['n1'] } };
+  const dropped = [replication, { src: 'n1', dest: 'n2', sentAt: 4.5e6 }];
+  expect(explain([partition, later], dropped)?.why).toEqual([
+    'A partition blocked messages from n0 to n2 from 0.50 s to 3.00 s, and from n1 to n2 from 4.00 s to 5.00 s. The adds accepted by the blocked nodes during that time total 3',
+  ]);
+});
+
 it('the shortfall finder reports every kill that lost adds, and the total of those adds', () => {
   const second: Fault = { kind: 'kill', from: 2.5, to: 3, nodes: ['n1'] };
   const why = [
