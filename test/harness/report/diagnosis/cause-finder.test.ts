@@ -96,3 +96,12 @@ it('addCausesToResults suggests no fault as the cause of a missed own write', ()
   const results = addCausesToResults({ findings } as never, () => ({ why: [], asks }) as never);
   expect(results.findings.map(({ evidence }) => evidence)).toEqual([[{}], [{ asks }]]);
 });
+
+it('no finding gets a cause if nodes did not converge, because the recording ignores components', () => {
+  const findings = ['not converged', 'repeated'].map((type) => ({
+    type,
+    evidence: [{ value: 1 }],
+  }));
+  const results = addCausesToResults({ findings } as never, () => ({ why: ['A cause'] }) as never);
+  expect(results.findings).toEqual(findings);
+});
