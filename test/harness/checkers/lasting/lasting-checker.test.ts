@@ -149,3 +149,25 @@ it('rejects a no-heal event with a missing field', () => {
   } as const;
   expect(() => new TestChecker(new CounterChecker()).add(event)).toThrow(/Invalid no-heal event/);
 });
+
+it('the checker counts a value that two components lack once', () => {
+  const checker = new TestChecker(new SetChecker('add'));
+  const perform = (process: number, f: string, value: unknown, extra = {}) =>
+    ['invoke', 'ok'].map((type) => ({ type, process, f, value, ...extra }));
+  const nemesis = { type: 'info', process: 'nemesis' };
+  const test = { workload: 'g-set', clients: ['n0', 'n1'], hasDisks: false };
+  const state = { down: [], paused: [], restarted: [], cuts: [['n0', 'n1']] };
+  const events = [
+    { ...nemesis, f: 'no-heal', value: test },
+    ...perform(0, 'add', 7),
+    ...perform(1, 'read', [7]),
+    { ...nemesis, f: 'lasted', value: state },
+    ...[0, 1].flatMap((process) => perform(process, 'read', [], { 'final?': true })),
+  ];
+  for (const [index, event] of events.entries())
+    checker.add({ index, time: index, ...event } as never);
+  expect(checker.conclude().findings.find(({ type }) => type === 'not converged')).toMatchObject({
+    count: 1,
+    evidence: [{ value: 7, node: ['n0', 'n1'] }],
+  });
+});
