@@ -1,0 +1,85 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { runs } from '../../support/runs.ts';
+import { generateRun } from './generate-run.ts';
+import { loadBuild } from './load-build.ts';
+import { auditOutput, type Output } from './oracle/audit-output.ts';
+
+/** To audit another commit, set `AUDIT_BUILD` to the path of a built checkout. */
+const root = resolve(process.env.AUDIT_BUILD ?? join(import.meta.dirname, '../../..'));
+const firstSeed = Number(process.env.SEED ?? 1);
+const runCount = runs(30, 1000);
+
+const [cwd, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'audit-'))];
+let perform: Awaited<ReturnType<typeof loadBuild>>;
+beforeAll(async () => {
+  perform = await loadBuild(root);
+  process.chdir(folder);
+});
+afterAll(() => {
+  process.chdir(cwd);
+  rmSync(folder, { recursive: true });
+});
+
+async function findProblems(output: Output): Promise<string[]> {
+  const statements = await auditOutput(output);
+  return statements.flatMap(({ verdict, label, text }) =>
+    verdict === 'true' ? [] : `${verdict} (${label}): ${text}`,
+  );
+}
+
+it(`every statement about ${runCount} runs of faulty nodes is true`, async () => {
+  const problems: string[] = [];
+  const verdicts = new Set<string>();
+  for (let seed = firstSeed; seed < firstSeed + runCount; seed++) {
+    const output = await perform(generateRun(seed));
+    verdicts.add(output.summary.split(' ')[0]!);
+    for (const problem of await findProblems(output)) problems.push(`seed ${seed}: ${problem}`);
+  }
+  expect(problems).toEqual([]);
+  expect([...verdicts]).toEqual(expect.arrayContaining(['VALID', 'INVALID']));
+}, 3_600_000);
+
+describe('the audit of a node that never repairs a loss', () => {
+  let output: Output;
+  beforeAll(async () => {
+    const schedule = [
+      { kind: 'kill', nodes: ['n2'], from: 1, to: 1.01 },
+      { kind: 'partition', shape: 'one', cuts: { n1: ['n0'], n2: ['n0'] }, from: 2, to: 3 },
+    ];
+    const workload = 'broadcast';
+    output = await perform({
+      recipe: { workload, route: 'all', relays: false, repair: 'none', isEncoded: false },
+      options: { workload, seed: 1, nodeCount: 3, timeLimit: 3, quietTime: 1, rate: 30, schedule },
+      strict: false,
+    });
+  });
+
+  it('accepts the real summary', async () => {
+    expect(await findProblems(output)).toEqual([]);
+  });
+
+  it.each([
+    ['a location for all values', /read: ([\d, ]+)( at n2)/, 'read$2: $1', 'false'],
+    [
+      'a staleness that skips the lost values',
+      /^( *)throughput/m,
+      '$1 staleness  reads were stale for 0 ms (median), 0 ms (p95), 0 ms (max)\n$&',
+      'false',
+    ],
+    [
+      'a loss of a value that nodes return',
+      /not restored after a restart/,
+      'lost in a crash',
+      'false',
+    ],
+    ['a wrong control run', /value \d+ is not missing.*/, 'this does not happen', 'false'],
+    ['a message that was never sent', /n\d→n\d/, 'n1→n1', 'false'],
+    ['a new sentence', /availability/, '$&. The nodes are fast', 'unparsed'],
+  ])('rejects %s', async (_, pattern, replacement, verdict) => {
+    const summary = output.summary.replace(pattern, replacement);
+    expect(await findProblems({ ...output, summary })).toEqual([expect.stringContaining(verdict)]);
+  });
+});

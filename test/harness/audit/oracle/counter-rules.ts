@@ -1,0 +1,224 @@
+import { distinct, type Facts, isClient, type Operation, sum } from './facts.ts';
+import { isAbout, isSameSet, rule, type Rule, toNodes } from './rule.ts';
+
+const getTotal = (adds: Operation[]) => sum(adds.map(({ input }) => input));
+const getAcknowledged = ({ adds }: Facts) => adds.filter(({ outcome }) => outcome === 'ok');
+
+/** Returns the sums that a node may return. Only its component's survivors must have kept their adds. */
+export function getValidSums(facts: Facts, reader = 'n0'): number[] {
+  const keeps = (node: string) =>
+    facts.getComponent(reader).includes(node) && !facts.lasted.restarted.includes(node);
+  let sums = [0];
+  for (const { node, input, outcome } of facts.adds) {
+    if (outcome === 'fail') continue;
+    const added = sums.map((total) => total + input);
+    sums = outcome === 'ok' && keeps(node) ? added : distinct([...sums, ...added]);
+  }
+  return sums;
+}
+
+const RANGES = '(-?\\d+(?:(?: to | or )(?:-?\\d+|…))*)';
+
+function listsSums(text: string, sums: number[]): boolean {
+  const listed = text.split(' or ').flatMap((range) => {
+    const [low, high = low] = range.split(' to ').map(Number);
+    return Array.from({ length: high! - low! + 1 }, (_, index) => low! + index);
+  });
+  return text.endsWith('…') ? listed.every((item) => sums.includes(item)) : isSameSet(listed, sums);
+}
+
+const findReads = (facts: Facts, value: string) =>
+  facts.finalReads.filter(({ result }) => result === Number(value));
+const getNodes = (reads: Operation[]) => distinct(reads.map(({ node }) => node));
+const getWrongReads = (facts: Facts) =>
+  facts.finalReads.filter(({ result }) => !getValidSums(facts).includes(result));
+const returned = (facts: Facts, node: string, value: string) =>
+  getNodes(findReads(facts, value)).includes(node);
+
+/** Returns the writes that reached a service, in its order. */
+const getWrites = ({ messages }: Facts) =>
+  messages
+    .filter(({ body, arrivals }) => body.type === 'write' && arrivals.length > 0)
+    .toSorted((a, b) => a.arrivalIndex - b.arrivalIndex);
+
+const isDoubled = (facts: Facts) =>
+  getWrongReads(facts).some(({ result }) => getValidSums(facts).includes(result / 2));
+
+/** A shortfall is stated as a fact only if it is exactly what some final read lacks. */
+function explainsDifference(facts: Facts, total: string, difference: string | undefined): boolean {
+  return getWrongReads(facts).some(({ result }) => {
+    const missing = getTotal(getAcknowledged(facts)) - result;
+    return difference ? Math.abs(missing) === Number(difference) : missing === Number(total);
+  });
+}
+
+const QUESTION =
+  '(?:\\. Could that explain part of the difference of NUMBER from the sum of the acknowledged adds\\?)?';
+
+/** The statements about counters. */
+export const COUNTER_RULES: Rule[] = [
+  rule(
+    `(?:NODES|All NUMBER nodes|NUMBER of NUMBER final reads) returned a final value of NUMBER, but the expected sum is ${RANGES}`,
+    ({ facts }, nodes, all, part, total, value, sums) => {
+      const reads = findReads(facts, value);
+      const isSubject = part
+        ? String([part, total]) === String([reads.length, facts.finalReads.length])
+        : isSameSet(getNodes(reads), all ? facts.nodes : toNodes(nodes));
+      const valid = getValidSums(facts);
+      return isSubject && listsSums(sums, valid) && !valid.includes(Number(value));
+    },
+  ),
+  rule('Other final reads returned ([^.]+)', ({ facts }, text) =>
+    text.split(', ').every((item) => returned(facts, item.split(' at ')[1]!, item.split(' ')[0]!)),
+  ),
+  rule('The result is exactly twice the expected sum', ({ facts }) => isDoubled(facts)),
+  rule(
+    'The final read is exactly twice the expected sum, so every add was probably counted twice',
+    ({ facts }) => isDoubled(facts),
+  ),
+  rule(`${RANGES} expected; final reads: ([^.]+)`, ({ facts }, sums, reads) => {
+    const results = facts.finalReads.map(({ result }) => String(result));
+    const listed = reads === 'none succeeded' ? [] : reads.split(', ');
+    return (
+      listsSums(sums, getValidSums(facts)) &&
+      String(listed.toSorted()) === String(results.toSorted())
+    );
+  }),
+  rule(
+    '(?:[Ff]inal reads on (?:all NUMBER|NUMBER of \\d+) nodes|Every successful final read) returned a valid sum: ([^.]+)',
+    ({ facts }, all, some, sums) =>
+      getWrongReads(facts).length === 0 &&
+      [undefined, String(getNodes(facts.finalReads).length)].includes(all ?? some) &&
+      isSameSet(
+        sums.split(' or ').map(Number),
+        facts.finalReads.map(({ result }) => result),
+      ),
+  ),
+  rule(
+    'Nodes overwrote values that had changed since they read them\\. Use cas instead of write: [^.]+',
+    ({ facts }) => getWrites(facts).length > 1,
+  ),
+  rule(
+    'NODE read (?:NUMBER|no value) from key "sum" in \\S+ and then wrote NUMBER, but NODE(?: itself)? had (?:changed the value to|written) NUMBER in between',
+    ({ facts }, node, read, written, other, replaced) =>
+      getWrites(facts).some((write, index, writes) => {
+        const lost = writes[index - 1];
+        const hasRead = facts.messages.some(
+          ({ dest, body, sendIndex }) =>
+            dest === node && body.value === (read && Number(read)) && sendIndex < write.sendIndex,
+        );
+        return (
+          hasRead &&
+          String([write.src, write.body.value, lost?.src, lost?.body.value]) ===
+            String([node, written, other, replaced])
+        );
+      }),
+  ),
+  rule(
+    'Nodes read stale values from a service, which seq-kv allows\\. To read the latest value, [^.]+',
+    ({ facts }) => facts.messages.some(({ src }) => src === 'seq-kv'),
+  ),
+  rule(
+    'NODE read the stale value NUMBER from key "sum" in seq-kv to compute its reply\\. The current value was NUMBER',
+    ({ facts }, node, stale, current) =>
+      returned(facts, node, stale) &&
+      stale !== current &&
+      getWrites(facts).at(-1)?.body.value === Number(current),
+  ),
+  rule('Clients never changed the counter, so there was no sum to check', ({ facts }) =>
+    facts.adds.every(({ input }) => input === 0),
+  ),
+  rule(
+    `(n\\d+ was killed at .+?) before (?:it|they) replicated acknowledged adds that total NUMBER${QUESTION}`,
+    ({ facts }, kills, total, difference) => {
+      const clauses = [...kills.matchAll(/(n\d+) was killed at ([^n]+(?:nd [^n]+)*)/g)];
+      const unsent = clauses.flatMap(([, node, times]) =>
+        times!.match(/\d+\.\d+/g)!.flatMap((time) => {
+          const { from } = facts.getKills(node!).find((kill) => isAbout(time, kill.from))!;
+          const isSent = ({ start }: Operation) =>
+            facts.messages.some(
+              ({ src, dest, body, sentAt }) =>
+                src === node &&
+                !isClient(dest) &&
+                body.type !== 'read' &&
+                sentAt >= start &&
+                sentAt <= from,
+            );
+          return getAcknowledged(facts).filter(
+            (add) => add.node === node && add.end <= from && !isSent(add),
+          );
+        }),
+      );
+      return (
+        getTotal(distinct(unsent)) === Number(total) && explainsDifference(facts, total, difference)
+      );
+    },
+  ),
+  rule(
+    `A partition blocked messages (from .+? s)\\. The adds accepted by [^.]+ during that time total NUMBER${QUESTION}`,
+    ({ facts }, clauses, total, difference) => {
+      const periods = clauses.split(', and ').flatMap((clause) => {
+        const nodes = toNodes(clause);
+        const reader = nodes.pop()!;
+        return [...clause.matchAll(/from (\S+) s to (\S+) s/g)].map(([, from, to]) => ({
+          senders: nodes,
+          fault: facts.faults.find(
+            (fault) =>
+              isAbout(from!, fault.from) &&
+              isAbout(to!, fault.to) &&
+              isSameSet(nodes, fault.cuts?.[reader] ?? []),
+          ),
+        }));
+      });
+      if (periods.some(({ fault }) => !fault)) return false;
+      const accepted = getAcknowledged(facts).filter(({ node, end }) =>
+        periods.some(
+          ({ senders, fault }) => senders.includes(node) && fault!.from <= end && end <= fault!.to,
+        ),
+      );
+      return getTotal(accepted) === Number(total) && explainsDifference(facts, total, difference);
+    },
+  ),
+  rule(
+    'NODE returned a final value of NUMBER, but NODE returned NUMBER',
+    ({ facts }, a, x, b, y) =>
+      x !== y &&
+      returned(facts, a, x) &&
+      returned(facts, b, y) &&
+      facts.getComponent(a).includes(b),
+  ),
+  rule(
+    `NODE returned a final value of NUMBER, but with the adds that its component acknowledged, the sum must be ${RANGES}`,
+    ({ facts }, node, value, sums) => {
+      const valid = getValidSums(facts, node);
+      return (
+        returned(facts, node, value) && listsSums(sums, valid) && !valid.includes(Number(value))
+      );
+    },
+  ),
+  rule(
+    'NODE returned a final value of NUMBER, but NODE had returned NUMBER, and the counter can only grow',
+    ({ facts }, node, value, witness, earlier) =>
+      returned(facts, node, value) &&
+      Number(value) < Number(earlier) &&
+      facts.reads.some((read) => read.node === witness && read.result === Number(earlier)),
+  ),
+  rule('The nodes of a component did not converge at NODES', ({ facts }, nodes) =>
+    toNodes(nodes).every((node) => hasDiverged(facts, node)),
+  ),
+];
+
+/** Returns whether a final read of a node is invalid, or differs from a read that it must match. */
+export function hasDiverged(facts: Facts, node: string): boolean {
+  const { noHeal, workload } = facts.transcript.options;
+  const peers = facts.reads.filter((read) => facts.getComponent(node).includes(read.node));
+  return facts.getFinalReads(node).some(({ result }) => {
+    const contradicts = (read: Operation) =>
+      read.isFinal
+        ? read.result !== result
+        : workload === 'g-counter' &&
+          read.result > result &&
+          !facts.lasted.restarted.includes(read.node);
+    return !getValidSums(facts, node).includes(result) || (noHeal && peers.some(contradicts));
+  });
+}
