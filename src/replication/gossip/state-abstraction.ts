@@ -1,6 +1,7 @@
 import type { Counting, View } from 'maelstate';
 import type { GossipContext } from './context.ts';
-import type { LinkState } from './link/link-state.ts';
+import type { LinkContext } from './link/link.ts';
+import type { OriginTable } from './link/packing.ts';
 import { hasUnacknowledgedEntries, hasUnsentEntries } from './link/sender.ts';
 import type { GossipBody } from './messages.ts';
 import { usesClock } from './replicated-values.ts';
@@ -13,16 +14,25 @@ const messageRules: Rules<GossipBody> = {
   ack: (ack, _, normalize) => normalize.received(ack),
 };
 
+const formatTable = (table: OriginTable) => JSON.stringify(table);
+
 const nodeRules: Rules<GossipContext> = {
   // With more than two nodes, a link can be recreated, and its sequence numbers start at the clock.
   // So does the timestamp of a map's next write.
   now: (now, { nodeIds, log }) => (nodeIds.length > 2 || usesClock(log) ? now() : undefined),
   graceEndsAt: (time, { nodeIds }, normalize) =>
     nodeIds.length === 2 ? undefined : normalize.age(time, 0),
-  ahead: () => undefined, // The same object as `latestLog`.
+  // The remaining rules merge no states. They only avoid serializing large values again.
+  ahead: () => undefined,
+  nodeIds: () => undefined,
+  random: () => undefined, // It only determines `origin`.
+  latestLog: (value, { log }) => value === log || value,
+  sentLog: (value, { log }) => value === log || value,
+  table: formatTable,
+  upstreamTables: (tables) => Object.entries(tables).map(([id, table]) => id + formatTable(table)),
 };
 
-const linkRules: Rules<LinkState> = {
+const linkRules: Rules<LinkContext> = {
   settings({ peer, isUpstream, isPrimaryHub, detectsFailure, graceEndsAt }, _, normalize) {
     // Without failure detection, the grace period affects only the retries to the primary hub.
     const hasGrace = detectsFailure || isPrimaryHub;
@@ -60,13 +70,16 @@ const linkRules: Rules<LinkState> = {
     });
     return [normalizedProbes, roundTripMs, normalizeAge(heardAt)];
   },
+  // Only the table's owner depends on how many rows its peer has.
+  packing: ({ table, peerRows }, { settings }) =>
+    formatTable(table) + (settings.isUpstream ? peerRows === undefined : peerRows),
   tries: (tries) => Math.min(tries, 4), // The retry delay reaches its maximum at 4 attempts.
   syncRequestedAt: (time, { isPeerVersionUnknown, settings }, normalize) =>
     isPeerVersionUnknown && normalize.age(time, settings.timing.retryMs / 2),
 };
 
 /** Selects an object's rules. Entries are JSON, so they can't look like a node or a link. */
-function getRules(owner: Partial<GossipContext & LinkState>): Rules<any> {
+function getRules(owner: Partial<GossipContext & LinkContext>): Rules<any> {
   if (typeof owner.now === 'function') return nodeRules;
   return typeof owner.settings?.now === 'function' ? linkRules : messageRules;
 }
