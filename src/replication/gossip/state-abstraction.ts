@@ -4,7 +4,6 @@ import type { LinkContext } from './link/link.ts';
 import type { OriginTable } from './link/packing.ts';
 import { hasUnacknowledgedEntries, hasUnsentEntries } from './link/sender.ts';
 import type { GossipBody } from './messages.ts';
-import { usesClock } from './replicated-values.ts';
 
 /** For some properties of `T`, the value that the model checker compares in their place. */
 type Rules<T> = { [K in keyof T]?: (value: T[K], owner: T, normalize: Counting) => unknown };
@@ -19,7 +18,7 @@ const formatTable = (table: OriginTable) => JSON.stringify(table);
 const nodeRules: Rules<GossipContext> = {
   // With more than two nodes, a link can be recreated, and its sequence numbers start at the clock.
   // So does the timestamp of a map's next write.
-  now: (now, { nodeIds, log }) => (nodeIds.length > 2 || usesClock(log) ? now() : undefined),
+  now: (now, { nodeIds, usesClock }) => (nodeIds.length > 2 || usesClock ? now() : undefined),
   graceEndsAt: (time, { nodeIds }, normalize) =>
     nodeIds.length === 2 ? undefined : normalize.age(time, 0),
   // The remaining rules merge no states. They only avoid serializing large values again.
