@@ -18,6 +18,8 @@ export interface Arrival {
   lastAt: Nanoseconds;
   /** Whether a message arrived after `init`. A node can discard earlier messages. */
   isAfterInit: boolean;
+  /** Whether the node ignored the first message, and got the value again later. */
+  wasDropped?: boolean;
 }
 
 /** Returns whether a field has delivered values or may yet turn out to do so. */

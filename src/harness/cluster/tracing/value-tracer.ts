@@ -190,15 +190,18 @@ export class ValueTracer {
     const { arrivals, lastSeen, seenIn, wasForwarded } = holding;
     // A node that received a value, but left it out of its next read and never showed it, ignored it.
     const deliveries = arrivals.filter(
-      ({ field, life, firstAt }) =>
-        this.isProven(field) && (seenIn !== undefined || wasForwarded || firstAt >= life.readUntil),
+      ({ field, life, firstAt, wasDropped }) =>
+        this.isProven(field) &&
+        !wasDropped &&
+        (seenIn !== undefined || wasForwarded || firstAt >= life.readUntil),
     );
     const first = deliveries[0];
     const firstAt = Math.min(first?.firstAt ?? Infinity, holding.firstSeenAt);
     const isDelivery = first?.firstAt === firstAt;
     // An announcement can precede the delivery, but without a delivery it may have been the value.
-    const mayBeEarlier = ({ field, firstAt: time }: Arrival) =>
-      time < firstAt && (field.status === 'possible' || (!first && field.status === 'announces'));
+    const mayBeEarlier = ({ field, firstAt: time, wasDropped }: Arrival) =>
+      time < firstAt &&
+      (wasDropped || field.status === 'possible' || (!first && field.status === 'announces'));
     const isKnown = firstAt < Infinity ? isDelivery : this.canProveAbsence;
     const last = deliveries.findLast((arrival) => arrival.firstAt > lastSeen.time);
     const lastAt = last ? last.firstAt : lastSeen.time;
@@ -294,9 +297,14 @@ export class ValueTracer {
   /** Draws conclusions from the arrivals of a value that a read has returned for the first time. */
   #weighSources(holding: Holding): void {
     this.#hasCrossed = true;
-    for (const { field, life, firstAt } of holding.arrivals) {
-      const isUnrefuted = field.status === 'possible' || field.status === 'proven';
-      if (isUnrefuted && firstAt < life.readUntil) this.#refute(field, 'announces');
+    for (const arrival of holding.arrivals) {
+      const { field, life, firstAt } = arrival;
+      if (firstAt >= life.readUntil) continue;
+      // With disks, a node can drop a value that follows a lost message, and wait for a repeat.
+      if (field.status === 'proven' && this.#options.hasDisks && holding.findSources().length > 0)
+        arrival.wasDropped = true;
+      else if (field.status === 'possible' || field.status === 'proven')
+        this.#refute(field, 'announces');
     }
     const sources = holding.findSources();
     if (sources.length === 0) this.#hasHiddenChannel = true;

@@ -97,6 +97,14 @@ it('the syncs of a durable broadcast node leave its times exact', async () => {
   expect(values.filter(({ isBound }) => isBound)).toEqual([]);
 });
 
+it('a durable broadcast node that drops values after a gap leaves the other times exact', async () => {
+  const changes = { disk: 'keep', rate: 40, nemesis: ['loss'], timeLimit: 20, nodeCount: 5 } as any;
+  const { values } = await traceProgram(parseNodeArguments(broadcastNode, []), changes);
+  const bounds = values.filter(({ isBound }) => isBound);
+  expect(bounds.length).toBeGreaterThan(0);
+  expect(bounds.length).toBeLessThan(values.length / 4);
+});
+
 it('only a value that an undecided field listed early has a bound', async () => {
   const format = extend(flood(...plain), (self) => ({
     broadcast: ({ message }) => message === 6 && self.send(self.peers, { type: 'status', last: 6 }),
