@@ -96,6 +96,13 @@ describeOnNats('the NATS client', () => {
     expect(await getNode()).toBe(1);
   });
 
+  test('leaves a gossip node whose disk is stalled', async () => {
+    const { first, getNode } = await lookUpAgain('stalled', { state: 'serving', gossip: {} });
+    first.report = { state: 'serving', gossip: { isDiskStalled: true } };
+    await waitUntil(async () => (await getNode()) === 1, 'the client to use the other node');
+    expect(await getNode()).toBe(1);
+  });
+
   test('moves to a new leader although its node still responds', async () => {
     const service = { role: 'leader', isReady: true, appliedIndex: 1, versions: { engine: 3 } };
     const { getNode } = await lookUpAgain('raft', { state: 'serving', service });

@@ -128,8 +128,8 @@ const SELECTION_TTL_MS = 5000;
  * responds. NATS would otherwise spread requests across all connected nodes, and it takes minutes
  * to detect a hung node.
  *
- * Without a leader, as in a gossip service, the client keeps its node until a request fails.
- * Another node may not have the client's earlier writes yet.
+ * Without a leader, as in a gossip service, the client keeps its node until a request fails or
+ * the node's disk stalls. Another node may not have the client's earlier writes yet.
  */
 class NodeSelector {
   readonly #wire: NatsTransport;
@@ -149,11 +149,12 @@ class NodeSelector {
     const next = this.#choose();
     if (!chosen) return (this.#chosen = next);
     // Keep using the current node until the lookup completes.
-    void Promise.all([chosen, next]).then(([current, candidate]) => {
-      if (!candidate || this.#chosen !== chosen) return;
+    void Promise.all([chosen, next]).then(async ([current, candidate]) => {
+      if (!candidate) return;
       // A report can lack `gossip` while its node loads its data, or if that node is old.
       const isLeaderless = current && !current.service && !candidate.service;
-      if (!isLeaderless) this.#chosen = next;
+      if (isLeaderless && !(await this.#isStalled(current.node))) return;
+      if (this.#chosen === chosen) this.#chosen = next;
     });
     return chosen;
   }
@@ -168,11 +169,19 @@ class NodeSelector {
     if (this.#chosen === chosen && node?.node === id) this.#chosen = undefined;
   }
 
+  /** Such a node still answers reads, but it receives no new entries. */
+  async #isStalled(id: EndpointId): Promise<boolean> {
+    for await (const { node, gossip } of requestNodeReports(this.#wire, REPORT_TIMEOUT_MS))
+      if (node === id) return gossip?.isDiskStalled === true;
+    return false;
+  }
+
   async #choose(): Promise<NodeReport | undefined> {
     let first: NodeReport | undefined;
     for await (const report of requestNodeReports(this.#wire, REPORT_TIMEOUT_MS)) {
-      const { service } = report;
-      if (!service || (service.role === 'leader' && service.isReady)) return report;
+      const { service, gossip } = report;
+      if (service ? service.role === 'leader' && service.isReady : !gossip?.isDiskStalled)
+        return report;
       first ??= report;
     }
     return first;
