@@ -10,26 +10,6 @@ export type CommandOf<R extends Requests, K extends keyof R & string = keyof R &
   [T in K]: Omit<RequestOf<R, T>['body'], 'msg_id'>;
 }[K];
 
-/** Makes each field that has a Standard Schema a required property. */
-type StandardFields<P> = P extends { '~standard': unknown }
-  ? unknown
-  : {
-      -readonly [
-        F in keyof P as P[F] extends { '~optional': true }
-          ? never
-          : P[F] extends { '~standard': unknown } | readonly unknown[]
-            ? F
-            : never
-      ]: unknown;
-    };
-
-/**
- * The request that an inline handler receives. Unlike in `CommandOf`, a field with an optional
- * Standard Schema is a required property, whose value can be `undefined`.
- */
-export type ReceivedCommand<R extends Requests, K extends keyof R & string> = CommandOf<R, K> &
-  StandardFields<R[K]['parts']>;
-
 /**
  * The body of the reply to a request of type `K`, without `type` and the message IDs. It is `{}` if
  * the reply has no other fields.

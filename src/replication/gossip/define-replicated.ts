@@ -2,7 +2,7 @@ import { defineNode, type Json, type NodeDefinition, type RpcError, Type } from 
 import { fast } from 'maelstate/fast';
 import { MAX_TIMER_DELAY_MS } from '../../node/wire/timer-limit.ts';
 import { createGossipMigrations } from './migrations.ts';
-import type { CommandOf, ReceivedCommand, Reply, Requests } from '../requests.ts';
+import type { CommandOf, Reply, Requests } from '../requests.ts';
 import type { GossipContext } from './context.ts';
 import { createGossipMachine } from './gossip.ts';
 import { gossipMessages } from './messages.ts';
@@ -59,19 +59,6 @@ export interface AvailableService<R extends Requests, V, C> {
   };
 }
 
-/** An `AvailableService` whose handlers receive a `ReceivedCommand`. Every `AvailableService` has this type. */
-interface InlineAvailableService<R extends Requests, V, C> extends Omit<
-  AvailableService<R, V, C>,
-  'answer'
-> {
-  answer: {
-    [K in keyof R & string]: (
-      value: V,
-      request: ReceivedCommand<R, K>,
-    ) => HandlerResult<NoInfer<C>, Reply<R, K>>;
-  };
-}
-
 /** The node definition that `defineReplicated` returns. */
 export interface AvailableNode<R extends Requests = Requests> extends NodeDefinition {
   requests: R;
@@ -94,7 +81,7 @@ export interface AvailableNode<R extends Requests = Requests> extends NodeDefini
  * });
  */
 export function defineReplicated<const R extends Requests, V, C>(
-  service: InlineAvailableService<R, V, C>,
+  service: AvailableService<R, V, C>,
 ): AvailableNode<R> {
   const { name = 'service', description, requests, value, isRead = () => false } = service;
   const reservedType = Object.keys(requests).find((type) => Object.hasOwn(gossipMessages, type));
