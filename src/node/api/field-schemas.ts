@@ -27,6 +27,17 @@ function getValidator(field: unknown): Validate | undefined {
 
 const JSON_TYPES = new Set(['array', 'boolean', 'null', 'number', 'object', 'string']);
 
+function acceptsInfinity(field: TSchema): boolean {
+  try {
+    const result = getValidator(field)!(Infinity);
+    if (!(result instanceof Promise)) return !result.issues;
+    result.catch(() => {});
+  } catch {
+    // The schema's own callback threw.
+  }
+  return false;
+}
+
 /**
  * Replaces each Standard Schema with a TypeBox schema for the checks that its validator can't make.
  * A schema that coerces accepts values of other types, which would reach the machine unconverted,
@@ -38,7 +49,8 @@ export function toTypeBoxFields(fields: TProperties, isOneWay: boolean): TProper
   const replace = (field: TSchema): TSchema => {
     // Zod and Valibot name a schema's kind in `type`, and ArkType in `expression`.
     const { type = '', expression } = field as { type?: string; expression?: string };
-    if (isOneWay && type === 'number') return { type: ['number', 'null'] };
+    if (isOneWay && type === 'number' && acceptsInfinity(field))
+      return { type: ['number', 'null'] };
     if (JSON_TYPES.has(type)) return { type };
     const acceptsAnyValue = type === 'any' || type === 'unknown' || expression === 'unknown';
     return acceptsAnyValue && !isOneWay ? Type.Unknown() : Type.Optional(Type.Unknown());

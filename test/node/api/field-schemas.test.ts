@@ -183,6 +183,10 @@ it.each([
   });
 });
 
+it('a one-way message is rejected if it has null for a number that cannot be infinite', async () => {
+  expect((await sendMessages({ x: z.number() }, [{ x: NaN }])).received).toEqual([]);
+});
+
 it("a field's schema that coerces does not let another type through", () => {
   expect(receive(z.coerce.number(), 5)).toEqual({ x: 5 });
   expect(receive(z.coerce.number(), '5')).toEqual(rejection('/x must be number'));
