@@ -23,15 +23,17 @@ describeOnNats('a gossip service with a 100 MB heap', () => {
     { type: 'map', nodeCount: 3, filler: '€', length: 20_000 },
     { type: 'set', nodeCount: 1, filler: '€', length: 20_000 },
     { type: 'map', nodeCount: 1, filler: 'x', length: 10 },
+    { type: 'map', nodeCount: 1, filler: 'x', length: 20, keys: 1000 },
+    { type: 'map', nodeCount: 3, filler: 'x', length: 200_000 },
   ];
   test.each(some(rows, 1))(
     'rejects changes at its limit, and serves all data after a restart: %j',
-    async ({ type, nodeCount, filler, length }) => {
+    async ({ type, nodeCount, filler, length, keys = 1 }) => {
       const name = `${type}-${nodeCount}-${length}`;
       const ids = Array.from({ length: nodeCount }, (_, index) => `n${index}`);
       const args = ['--port', '0', '--data-dir', join(cli.folder, name), '--nodes', ids.join()];
       if (nodeCount > 1) args.push('--nats', server.url, '--cluster', name);
-      const env = { NODE_OPTIONS: '--max-old-space-size=100', DATA_TYPE: type };
+      const env = { NODE_OPTIONS: '--max-old-space-size=100', DATA_TYPE: type, KEYS: String(keys) };
       const startAll = () => {
         nodes = ids.map((id) => new ServiceProcess(SOURCE, [...args, '--id', id], env));
         return Promise.all(nodes.map((node) => node.address()));

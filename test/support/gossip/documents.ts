@@ -10,11 +10,18 @@ import {
 
 const map = lastWriterWins<string>();
 
+/** The number of keys that each write to the map adds. All but one are empty. */
+const KEYS = Number(process.env['KEYS'] ?? 1);
+
 /** The map as a list of texts, each of which is stored under its own ID. */
 const textsInMap: ReplicatedValue<string[], string> = {
   nothing: map.nothing,
-  valueOf: (log) => Object.values(map.valueOf(log)),
-  entryOf: (log, text, origin) => map.entryOf(log, { [Number.parseInt(text)]: text }, origin),
+  valueOf: (log) => Object.values(map.valueOf(log)).filter(Boolean),
+  entryOf(log, text, origin) {
+    const id = Number.parseInt(text);
+    const writes = Array.from({ length: KEYS }, (_, key) => [`${id}/${key}`, key > 0 ? '' : text]);
+    return map.entryOf(log, Object.fromEntries(writes), origin);
+  },
 };
 
 /** Stores texts that start with an ID, in the data type that the variable `DATA_TYPE` names. */

@@ -1,7 +1,7 @@
 import { type LogEvent, type Memory, RpcError } from 'maelstate';
 import type { Enqueue, GossipContext } from '../context.ts';
 import { EntryLog } from '../crdts/entry-log.ts';
-import { Registers } from '../crdts/registers.ts';
+import { Registers, type TransactionWrites } from '../crdts/registers.ts';
 import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
 
 /*
@@ -16,8 +16,8 @@ const LOG_MEMORY_FRACTION = 2 / 3;
 /** The fraction of the limit at which a warning is logged. */
 const WARNING_THRESHOLD = 0.8;
 
-/** Approximate sizes in V8's heap. An entry also needs a disk record, and a place in the value. */
-const BYTES = { entry: 200, object: 64, primitive: 24 };
+/** Approximate sizes in V8's heap. A `slot` is an entry's or a key's place in the value. */
+const BYTES = { slot: 220, object: 64, primitive: 24, shortPrimitive: 12 };
 
 const ADVICE =
   'Raise the limit on all nodes with NODE_OPTIONS=--max-old-space-size=MB, or move the data to a new cluster. See the guide "Operate a gossip service".';
@@ -26,7 +26,8 @@ const ADVICE =
 function estimateBytes(value: unknown, copies: number): number {
   if (typeof value === 'string')
     return BYTES.primitive + copies * value.length * (/[\u0100-\uffff]/.test(value) ? 2 : 1);
-  if (typeof value !== 'object' || value === null) return BYTES.primitive;
+  if (typeof value === 'number' && String(value).length > 4) return BYTES.primitive;
+  if (typeof value !== 'object' || value === null) return BYTES.shortPrimitive;
   const parts: unknown[] = Array.isArray(value) ? value : Object.entries(value).flat();
   return parts.reduce((sum: number, part) => sum + estimateBytes(part, copies), BYTES.object);
 }
@@ -48,11 +49,13 @@ export function trackLogMemory(
 ): void {
   if (!memory || !(latestLog instanceof EntryLog)) return;
   // A read serializes the value. A set, and perhaps a custom value, also indexes its entries.
-  const copies = latestLog.values instanceof Registers ? 2 : 3;
+  const isMap = latestLog.values instanceof Registers;
   let logBytes = before;
   for (const { origin, upTo, values } of ranges) {
-    for (const entry of values.slice((known?.count(origin) ?? 0) - upTo))
-      logBytes += BYTES.entry + estimateBytes(entry, copies);
+    for (const entry of values.slice((known?.count(origin) ?? 0) - upTo)) {
+      const slots = isMap ? (entry as TransactionWrites).writes.length : 1;
+      logBytes += slots * BYTES.slot + estimateBytes(entry, isMap ? 2 : 3);
+    }
   }
   enqueue.assign({ logBytes });
 
