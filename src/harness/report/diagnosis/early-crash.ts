@@ -7,7 +7,7 @@ import type { SavedRunRecord } from '../../results/saved-run.ts';
 import { formatWordList } from '../../utils/format.ts';
 
 /**
- * Adds a cause to a node failure that ended the run while a restarted node was handling a message
+ * Adds a question to a node failure that ended the run while a restarted node was handling a message
  * that preceded its `topology`. A node can rely on the order of the first start by accident.
  */
 export function explainEarlyCrash(finding: Finding, run: SavedRunRecord): Finding {
@@ -15,8 +15,11 @@ export function explainEarlyCrash(finding: Finding, run: SavedRunRecord): Findin
   const nodes = hasKills && hasType(finding, 'broken rule') ? findEarlyReceivers(run) : [];
   if (nodes.length === 0) return finding;
   const [first, ...rest] = finding.evidence;
-  const cause = `After a restart, ${formatWordList(nodes)} got a message from another node before "topology"`;
-  return { ...finding, evidence: [{ ...first, precededBy: [cause] }, ...rest] };
+  const question = `After a restart, ${formatWordList(nodes)} got a message from another node before "topology". Can the node handle a message at that point?`;
+  return {
+    ...finding,
+    evidence: [{ ...first, asks: [...(first?.asks ?? []), question] }, ...rest],
+  };
 }
 
 /** Returns the nodes that got such a message, and hadn't answered `topology` when the run ended. */

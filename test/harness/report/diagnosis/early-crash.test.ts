@@ -15,16 +15,16 @@ function explain(types: string) {
   });
   const finding = { type: 'broken rule', evidence: [{}] } as unknown as Finding;
   const run = { schedule: [{ kind: 'kill' }], messages: () => lines };
-  return explainEarlyCrash(finding, run as never).evidence[0]?.precededBy;
+  return explainEarlyCrash(finding, run as never).evidence[0]?.asks;
 }
 
 const START = 'init topology topology_ok';
 
 it.each([`${START} init gossip`, `${START} init gossip init_ok topology`])(
-  'a crash is attributed to a message that preceded the topology, after: %s',
+  'a crash gets a question about a message that preceded the topology, after: %s',
   (types) => {
     expect(explain(types)).toEqual([
-      'After a restart, n1 got a message from another node before "topology"',
+      'After a restart, n1 got a message from another node before "topology". Can the node handle a message at that point?',
     ]);
   },
 );
@@ -36,6 +36,6 @@ it.each([
   `${START} init topology gossip`,
   `${START} init gossip topology topology_ok`,
   `${START} init gossip init`,
-])('a crash is not attributed to a missing topology after: %s', (types) => {
+])('a crash gets no question about the topology after: %s', (types) => {
   expect(explain(types)).toBeUndefined();
 });
