@@ -36,7 +36,7 @@ export interface ConvergenceCheck {
   recordRead(read: NodeValue): void;
   /** Returns whether the survivors had any data for their component to agree on. */
   hasData(survivors: readonly EndpointId[]): boolean;
-  /** Returns whether valid final reads equal the initial value, although the survivors changed it. */
+  /** Returns whether every read so far equals the initial value, although the survivors changed it. */
   looksUnchanged?(reads: readonly NodeValue[], survivors: readonly EndpointId[]): boolean;
   /** @param reads The component's final reads, of which there is at least one. */
   findDivergences(
@@ -96,6 +96,8 @@ export class SetConvergence implements ConvergenceCheck {
 export class CounterConvergence implements ConvergenceCheck {
   readonly #adds: { node: EndpointId; delta: number; isAcknowledged: boolean }[] = [];
   readonly #highestReads = new Map<EndpointId, number>();
+  /** Whether a read has shown that the counter isn't a constant 0. */
+  #hasMoved = false;
   /** Whether the counter can only grow. */
   #isGrowOnly: boolean;
 
@@ -110,6 +112,7 @@ export class CounterConvergence implements ConvergenceCheck {
   }
 
   recordRead({ node, value }: NodeValue): void {
+    this.#hasMoved ||= value !== 0;
     this.#highestReads.set(node, Math.max(Number(value), this.#highestReads.get(node) ?? 0));
   }
 
@@ -123,6 +126,7 @@ export class CounterConvergence implements ConvergenceCheck {
   }
 
   looksUnchanged(reads: readonly NodeValue[], survivors: readonly EndpointId[]): boolean {
+    if (this.#hasMoved) return false;
     return reads.every(({ value }) => value === 0) && this.#splitAdds(survivors).required !== 0;
   }
 

@@ -2,8 +2,11 @@ import { expect, it } from '@jest/globals';
 import { CounterChecker } from '../../../../src/harness/checkers/counter-checker.ts';
 import { TestChecker } from '../../../../src/harness/checkers/test-checker.ts';
 
-/** An add by a process, or the start of a fault. */
-type Step = [process: number, outcome: 'ok' | 'fail' | 'info', delta?: number] | 'fault';
+/** An add by a process, the start of a fault, or the result of a read. */
+type Step =
+  | [process: number, outcome: 'ok' | 'fail' | 'info', delta?: number]
+  | 'fault'
+  | { read: number };
 
 /**
  * Checks a pn-counter on three nodes, of which n2 stays down. Returns the strict verdict if n0 and
@@ -24,6 +27,11 @@ function check(steps: Step[], finalValue?: number) {
   for (const step of steps) {
     if (step === 'fault') {
       recordNemesis('start-kill', 'kill');
+      continue;
+    }
+    if ('read' in step) {
+      record({ type: 'invoke', process: 0, f: 'read', value: null });
+      record({ type: 'ok', process: 0, f: 'read', value: step.read });
       continue;
     }
     const [process, outcome, value = 1] = step;
@@ -63,6 +71,7 @@ it.each<[string, boolean | 'unknown', Step[]]>([
   ['only with the add of a dead node', 'unknown', [[2, 'ok', -3], 'fault', [0, 'ok', 3]]],
   ['only with an indeterminate add', 'unknown', ['fault', [1, 'info', -3], [0, 'ok', 3]]],
   ['with the required adds alone', true, [[2, 'ok', 5], 'fault', [0, 'ok', 3], [1, 'ok', -3]]],
+  ['after another value was read', true, [[2, 'ok', -3], { read: -3 }, 'fault', [0, 'ok', 3]]],
   ['with no choice of adds', false, ['fault', [0, 'ok', 3]]],
 ])('a final value of 0 that is right %s has the strict verdict %s', (_name, verdict, steps) => {
   expect(check(steps, 0)).toBe(verdict);
