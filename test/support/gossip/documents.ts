@@ -14,9 +14,9 @@ const map = lastWriterWins<string>();
 const KEYS = Number(process.env['KEYS'] ?? 1);
 
 /** The map as a list of texts, each of which is stored under its own ID. */
-const textsInMap: ReplicatedValue<string[], string> = {
+const textsInMap: ReplicatedValue<{ toJSON(): string[] }, string> = {
   nothing: map.nothing,
-  valueOf: (log) => Object.values(map.valueOf(log)).filter(Boolean),
+  valueOf: (log) => ({ toJSON: () => Object.values(map.valueOf(log)).filter(Boolean) }),
   entryOf(log, text, origin) {
     const id = Number.parseInt(text);
     const writes = Array.from({ length: KEYS }, (_, key) => [`${id}/${key}`, key > 0 ? '' : text]);
@@ -35,6 +35,6 @@ export default defineReplicated({
   >,
   answer: {
     add: (_, { text }) => ({ change: text, reply: {} }),
-    read: (texts) => ({ reply: { texts } }),
+    read: (texts) => ({ reply: { texts: texts.toJSON() } }),
   },
 });
