@@ -55,8 +55,9 @@ describeOnNats('a gossip service with a 100 MB heap', () => {
       };
       const writers = (await startAll()).flatMap((address) => Array(8).fill(address));
       expect(new Set(await Promise.all(writers.map(fill)))).toEqual(new Set([14]));
-      expect(acknowledged.length).toBeGreaterThan(80);
-      expect(nodes[0]!.stderr).toMatch(/is close to.*max-old-space-size[^]*has reached/);
+      expect(acknowledged.length).toBeGreaterThan(60);
+      await nodes[0]!.waitForLog(/has reached its memory limit.*max-old-space-size/);
+      if (nodeCount === 1) expect(nodes[0]!.stderr).toMatch(/is close to[^]*has reached/);
 
       await stopAll();
       for (const address of await startAll()) {

@@ -1,8 +1,8 @@
-import { type LogEvent, type Memory, RpcError } from 'maelstate';
+import { type LogEvent, RpcError } from 'maelstate';
 import type { Enqueue, GossipContext } from '../context.ts';
 import { EntryLog } from '../crdts/entry-log.ts';
 import { Registers, type TransactionWrites } from '../crdts/registers.ts';
-import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
+import type { EntryRange, Origin, ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
 
 /*
  * An `EntryLog` keeps every entry, so a service stops accepting changes before its heap is full. It
@@ -10,8 +10,11 @@ import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
  * what a restart needs.
  */
 
-/** The fraction of the available memory that the log may use. The rest is for peers and requests. */
-const LOG_MEMORY_FRACTION = 2 / 3;
+/**
+ * The fraction of the available memory that the log may use. A cluster needs room for the changes
+ * that its nodes accept at the same time.
+ */
+const LOG_MEMORY_FRACTION = { alone: 2 / 3, inCluster: 1 / 2 };
 
 /** The fraction of the limit at which a warning is logged. */
 const WARNING_THRESHOLD = 0.8;
@@ -32,35 +35,44 @@ function estimateBytes(value: unknown, copies: number): number {
   return parts.reduce((sum: number, part) => sum + estimateBytes(part, copies), BYTES.object);
 }
 
-const getLimit = (memory: () => Memory) => LOG_MEMORY_FRACTION * memory().limit;
+const getLimit = ({ memory, nodeIds }: GossipContext) =>
+  LOG_MEMORY_FRACTION[nodeIds.length > 1 ? 'inCluster' : 'alone'] * (memory?.().limit ?? Infinity);
 
 const formatLimit = (limit: number) => `its memory limit of ${Math.round(limit / 1e6)} MB`;
 
 /**
  * Adds entries to the estimate, and logs when it nears or reaches the limit.
  *
- * @param known The entries that are already counted. Each range must end after them.
+ * @param previous The log whose entries are already counted, if there is one.
+ * @param ranges The ranges that made it `latestLog`. Each ends with a new entry.
  */
 export function trackLogMemory(
-  { memory, latestLog, logBytes: before, nodeId }: GossipContext,
+  context: GossipContext,
+  previous: ReplicatedLog | undefined,
   ranges: readonly EntryRange[],
-  known: ReplicatedLog | undefined,
+  latestLog: ReplicatedLog,
   enqueue: Enqueue,
 ): void {
-  if (!memory || !(latestLog instanceof EntryLog)) return;
+  const { memory, announced, expectedLogBytes: before, nodeId } = context;
+  if (!memory || ranges.length === 0 || !(latestLog instanceof EntryLog)) return;
   // A read serializes the value. A set, and perhaps a custom value, also indexes its entries.
   const isMap = latestLog.values instanceof Registers;
-  let logBytes = before;
+  let { logBytes } = context;
   for (const { origin, upTo, values } of ranges) {
-    for (const entry of values.slice((known?.count(origin) ?? 0) - upTo)) {
+    for (const entry of values.slice((previous?.count(origin) ?? 0) - upTo)) {
       const slots = isMap ? (entry as TransactionWrites).writes.length : 1;
       logBytes += slots * BYTES.slot + estimateBytes(entry, isMap ? 2 : 3);
     }
   }
-  enqueue.assign({ logBytes });
+  // Clients can write faster than entries replicate, so entries count as soon as a peer has them.
+  let missing = 0;
+  for (const [origin, count] of Object.entries(announced))
+    missing += Math.max(0, count - latestLog.count(origin));
+  const expectedLogBytes = logBytes * (1 + missing / (latestLog.size || 1));
+  enqueue.assign({ logBytes, expectedLogBytes });
 
-  const limit = getLimit(memory);
-  const crosses = (bytes: number) => before < bytes && logBytes >= bytes;
+  const limit = getLimit(context);
+  const crosses = (bytes: number) => before < bytes && expectedLogBytes >= bytes;
   const log = (level: NonNullable<LogEvent['level']>, text: string) =>
     enqueue.emit({ type: 'log', level, text: `${text} ${ADVICE}` });
   if (crosses(limit))
@@ -69,9 +81,18 @@ export function trackLogMemory(
     log('warning', `The log keeps every write, and is close to ${formatLimit(limit)}.`);
 }
 
+/** Returns `announced` after a peer's version vector has arrived. */
+export function addAnnounced({ announced, latestLog }: GossipContext, has: VersionVector) {
+  const highest: Record<Origin, number> = {};
+  for (const [origin, count] of [...Object.entries(announced), ...Object.entries(has)])
+    if (count > (highest[origin] ?? latestLog.count(origin))) highest[origin] = count;
+  return highest;
+}
+
 /** @throws RpcError if the log has reached its limit */
-export function checkLogMemory({ memory, logBytes }: GossipContext): void {
-  if (!memory || logBytes === 0 || logBytes < getLimit(memory)) return;
-  const text = `Change rejected because the log has reached ${formatLimit(getLimit(memory))}. ${ADVICE}`;
+export function checkLogMemory(context: GossipContext): void {
+  const { expectedLogBytes } = context;
+  if (expectedLogBytes === 0 || expectedLogBytes < getLimit(context)) return;
+  const text = `Change rejected because the log has reached ${formatLimit(getLimit(context))}. ${ADVICE}`;
   throw new RpcError('abort', text);
 }
