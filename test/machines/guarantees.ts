@@ -62,6 +62,14 @@ export const guarantees = {
         rate: 50,
         seed: 2,
       },
+      // A node repairs a gap even if its writes never pause.
+      {
+        schedule: [{ kind: 'loss', from: 0, to: 15, probability: 0.05 }],
+        nemesis: [],
+        timeLimit: 15,
+        rate: 100,
+        settings: { maxStaleness: 5000 },
+      },
     ],
   },
   'g-set': durable('g-set'),
