@@ -57,7 +57,8 @@ describeOnNats('a gossip service with a 100 MB heap', () => {
       expect(new Set(await Promise.all(writers.map(fill)))).toEqual(new Set([14]));
       expect(acknowledged.length).toBeGreaterThan(60);
       await nodes[0]!.waitForLog(/has reached its memory limit.*max-old-space-size/);
-      if (nodeCount === 1) expect(nodes[0]!.stderr).toMatch(/is close to[^]*has reached/);
+      // In a cluster, one batch from a peer can cross both thresholds.
+      if (nodeCount === 1) await nodes[0]!.waitForLog(/is close to[^]*has reached/);
 
       await stopAll();
       for (const address of await startAll()) {
