@@ -1,5 +1,6 @@
 import type { Enqueue, GossipContext } from './context.ts';
 import type { Incoming } from './link/packing.ts';
+import type { GossipBody } from './messages.ts';
 import { computeGossipTiming } from './timing.ts';
 
 /*
@@ -31,14 +32,18 @@ export function reportStall(context: GossipContext, enqueue: Enqueue): void {
   enqueue.emit({ type: 'log', text, level: 'warning' });
 }
 
+/** Only a full batch has both entries and a sync request. */
+export const isFullBatch = ({ ask, news }: GossipBody): boolean =>
+  ask === true && news !== undefined;
+
 /**
  * Queues a full batch, without its entries, until the next sync. It replaces the sender's earlier
  * batch. Returns `false` if the message doesn't have to wait.
  */
 export function queueBatch(context: GossipContext, message: Incoming, enqueue: Enqueue): boolean {
   const { src, body } = message;
-  if (!body.ask || !body.news || context.pending.length === 0) return false;
-  const news = body.news.map(({ origin, upTo }) => ({ origin, upTo, values: [] }));
+  if (context.pending.length === 0) return false;
+  const news = body.news!.map(({ origin, upTo }) => ({ origin, upTo, values: [] }));
   const batch = { ...message, body: { ...body, news }, upTo: context.appended };
   enqueue.assign({ batches: [...context.batches.filter((other) => other.src !== src), batch] });
   return true;

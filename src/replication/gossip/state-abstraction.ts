@@ -1,7 +1,6 @@
 import type { Counting, View } from 'maelstate';
 import type { GossipContext } from './context.ts';
 import type { LinkContext } from './link/link.ts';
-import type { OriginTable } from './link/packing.ts';
 import { hasUnacknowledgedEntries, hasUnsentEntries } from './link/sender.ts';
 import type { GossipBody } from './messages.ts';
 
@@ -12,8 +11,6 @@ const messageRules: Rules<GossipBody> = {
   seq: (seq, _, normalize) => normalize.sent(seq),
   ack: (ack, _, normalize) => normalize.received(ack),
 };
-
-const formatTable = (table: OriginTable) => JSON.stringify(table);
 
 const nodeRules: Rules<GossipContext> = {
   // With more than two nodes, a link can be recreated, and its sequence numbers start at the clock.
@@ -27,8 +24,6 @@ const nodeRules: Rules<GossipContext> = {
   random: () => undefined, // It only determines `origin`.
   latestLog: (value, { log }) => value === log || value,
   sentLog: (value, { log }) => value === log || value,
-  table: formatTable,
-  upstreamTables: (tables) => Object.entries(tables).map(([id, table]) => id + formatTable(table)),
 };
 
 const linkRules: Rules<LinkContext> = {
@@ -37,7 +32,8 @@ const linkRules: Rules<LinkContext> = {
     const hasGrace = detectsFailure || isPrimaryHub;
     return [peer, isUpstream, isPrimaryHub, hasGrace && normalize.age(graceEndsAt, 0)];
   },
-  sender(sender, { settings: { peer, timing } }, normalize) {
+  sender(sender, { settings: { peer, getTiming } }, normalize) {
+    const timing = getTiming();
     const { sent, minValidAck, acknowledged, entriesSeq, versionSeq, ...timed } = sender;
     const { entriesSentAt, oldestUnsentAt, ...rest } = timed;
     const isAwaitingAck = hasUnacknowledgedEntries(sender);
@@ -52,7 +48,8 @@ const linkRules: Rules<LinkContext> = {
       hasUnsentEntries(sender) && normalize.age(oldestUnsentAt, timing.maxRetryMs),
     ];
   },
-  receiver(receiver, { settings: { peer, timing } }, normalize) {
+  receiver(receiver, { settings: { peer, getTiming } }, normalize) {
+    const timing = getTiming();
     const { received, entriesReceivedAt, broadcastReceivedAt, ...rest } = receiver;
     return [
       rest,
@@ -63,7 +60,7 @@ const linkRules: Rules<LinkContext> = {
   },
   detector({ probes, roundTripMs, heardAt }, { settings }, normalize) {
     if (!settings.detectsFailure) return undefined;
-    const normalizeAge = (time: number) => normalize.age(time, settings.timing.maxSilenceMs);
+    const normalizeAge = (time: number) => normalize.age(time, settings.getTiming().maxSilenceMs);
     const normalizedProbes = probes.map(({ seq, sentAt, isRequest }) => {
       return [normalize.sent(seq, settings.peer), normalizeAge(sentAt), isRequest];
     });
@@ -71,10 +68,10 @@ const linkRules: Rules<LinkContext> = {
   },
   // Only the table's owner depends on how many rows its peer has.
   packing: ({ table, peerRows }, { settings }) =>
-    formatTable(table) + (settings.isUpstream ? peerRows === undefined : peerRows),
+    `${table.toJSON()}, ${settings.isUpstream ? peerRows === undefined : peerRows}`,
   tries: (tries) => Math.min(tries, 4), // The retry delay reaches its maximum at 4 attempts.
   syncRequestedAt: (time, { isPeerVersionUnknown, settings }, normalize) =>
-    isPeerVersionUnknown && normalize.age(time, settings.timing.retryMs / 2),
+    isPeerVersionUnknown && normalize.age(time, settings.getTiming().retryMs / 2),
 };
 
 /** Selects an object's rules. Entries are JSON, so they can't look like a node or a link. */

@@ -53,11 +53,11 @@ export function trackLogMemory(
   latestLog: ReplicatedLog,
   enqueue: Enqueue,
 ): void {
-  const { memory, announced, expectedLogBytes: before, nodeId } = context;
+  const { memory, announced = {}, expectedLogBytes: before = 0, nodeId } = context;
   if (!memory || ranges.length === 0 || !(latestLog instanceof EntryLog)) return;
   // A read serializes the value. A set, and perhaps a custom value, also indexes its entries.
   const isMap = latestLog.values instanceof Registers;
-  let { logBytes } = context;
+  let { logBytes = 0 } = context;
   for (const { origin, upTo, values } of ranges) {
     for (const entry of values.slice((previous?.count(origin) ?? 0) - upTo)) {
       const slots = isMap ? (entry as TransactionWrites).writes.length : 1;
@@ -82,7 +82,7 @@ export function trackLogMemory(
 }
 
 /** Returns `announced` after a peer's version vector has arrived. */
-export function addAnnounced({ announced, latestLog }: GossipContext, has: VersionVector) {
+export function addAnnounced({ announced = {}, latestLog }: GossipContext, has: VersionVector) {
   const highest: Record<Origin, number> = {};
   for (const [origin, count] of [...Object.entries(announced), ...Object.entries(has)])
     if (count > (highest[origin] ?? latestLog.count(origin))) highest[origin] = count;
@@ -92,7 +92,7 @@ export function addAnnounced({ announced, latestLog }: GossipContext, has: Versi
 /** @throws RpcError if the log has reached its limit */
 export function checkLogMemory(context: GossipContext): void {
   const { expectedLogBytes } = context;
-  if (expectedLogBytes === 0 || expectedLogBytes < getLimit(context)) return;
+  if (expectedLogBytes === undefined || expectedLogBytes < getLimit(context)) return;
   const text = `Change rejected because the log has reached ${formatLimit(getLimit(context))}. ${ADVICE}`;
   throw new RpcError('abort', text);
 }

@@ -17,13 +17,21 @@ export class OriginTable {
   /** The copy of a table that this node hasn't heard of. No process has the ID 0. */
   static readonly unknown = new OriginTable(0);
 
-  readonly id: number;
-  readonly origins: readonly Origin[];
+  readonly #id: number;
+  readonly #origins: readonly Origin[];
   #numbers: ReadonlyMap<Origin, number> | undefined;
 
   constructor(id: number, origins: readonly Origin[] = []) {
-    this.id = id;
-    this.origins = origins;
+    this.#id = id;
+    this.#origins = origins;
+  }
+
+  get id(): number {
+    return this.#id;
+  }
+
+  get origins(): readonly Origin[] {
+    return this.#origins;
   }
 
   numberOf(origin: Origin): number | undefined {
@@ -31,23 +39,25 @@ export class OriginTable {
     return this.#numbers.get(origin);
   }
 
-  /** Returns a table that also numbers `origins`, or `this` if it already does. */
-  add(origins: readonly Origin[]): OriginTable {
-    const added = origins.filter((origin) => this.numberOf(origin) === undefined);
+  /** Returns a table that also numbers the origins of `ranges`, or `this` if it already does. */
+  add(ranges: readonly { origin: Origin }[]): OriginTable {
+    const added: Origin[] = [];
+    for (const { origin } of ranges) if (this.numberOf(origin) === undefined) added.push(origin);
     return added.length > 0 ? new OriginTable(this.id, [...this.origins, ...added]) : this;
   }
 
   /** Updates a copy from a message of the table's owner. The copy stays a prefix of the table. */
-  copyFrom({ table: id = this.id, origins: rows = [] }: GossipBody): OriginTable {
+  copyFrom({ table: id = this.id, origins: rows }: GossipBody): OriginTable {
     const copy = id === this.id ? this : new OriginTable(id);
+    if (!rows) return copy;
     const next = rows.findIndex((row) => Number.parseInt(row) === copy.origins.length);
     if (next === -1) return copy;
     const added = rows.slice(next).map((row) => row.slice(row.indexOf('=') + 1));
     return new OriginTable(id, [...copy.origins, ...added]);
   }
 
-  toJSON(): unknown {
-    return [this.id, ...this.origins];
+  toJSON(): string {
+    return `${this.#id}: ${this.#origins.join(' ')}`;
   }
 }
 
@@ -89,6 +99,7 @@ export function pack(
   const isSync = body.ask || body.has;
   if (peerRows === undefined)
     return { packed: isSync ? { ...body, table: table.id } : body, packing };
+  if (!ownsTable && !isSync) return { packed: body, packing };
   const packed = ownsTable ? packEntries(body, table) : { ...body };
   const { has } = body;
   if (has) {
@@ -104,8 +115,13 @@ export function pack(
   return { packed, packing: packed.origins ? { table, peerRows: table.origins.length } : packing };
 }
 
-function packEntries({ news = [], ...rest }: GossipBody, table: OriginTable): GossipBody {
-  const packed: GossipBody = rest;
+function packEntries(body: GossipBody, table: OriginTable): GossipBody {
+  const { type, seq, ack, has, ask, follows, unreached, news = [] } = body;
+  const packed = { type, seq, ack } as GossipBody;
+  if (has) packed.has = has;
+  if (ask) packed.ask = ask;
+  packed.follows = follows;
+  if (unreached) packed.unreached = unreached;
   const ids: string[] = [];
   for (const range of news) {
     const { origin, upTo, values } = range;
@@ -140,19 +156,25 @@ export interface Incoming extends Unpacked {
 /** Reverses `pack`. */
 export function unpack(packed: GossipBody, table: OriginTable): Unpacked {
   if (packed.ids === undefined && packed.counts === undefined) return { body: packed };
-  const { has, ids = '', values: allValues = [], ...rest } = packed;
-  const body: GossipBody = rest;
+  const { type, seq, ack, ask = false, follows, unreached = [] } = packed;
+  const { has, ids = '', values: allValues = [] } = packed;
+  const body: GossipBody = { type, seq, ack, ask, follows, unreached };
   const origins = packed.table === table.id ? table.origins : [];
   const news = [...(packed.news ?? [])];
   const unnamed: Json[][] = [];
   let end = 0;
-  for (const [, number, upTo, length = 1] of ids.matchAll(/(\d+):(\d+)(?:x(\d+))?/g)) {
-    const origin = origins[Number(number)];
-    const values = allValues.slice(end, (end += Number(length)));
-    if (origin && end <= allValues.length) news.push({ origin, upTo: Number(upTo), values });
+  for (const id of ids === '' ? [] : ids.split(' ')) {
+    const origin = origins[Number.parseInt(id)];
+    const upTo = Number.parseInt(id.slice(id.indexOf(':') + 1));
+    const length = id.includes('x') ? Number(id.slice(id.indexOf('x') + 1)) : 1;
+    const values = allValues.slice(end, (end += length));
+    if (origin && end <= allValues.length) news.push({ origin, upTo, values });
     else unnamed.push(values);
   }
   if (news.length > 0) body.news = news;
+  // `updatePacking` needs these two fields of a sync message.
+  if (packed.table !== undefined) body.table = packed.table;
+  if (packed.counts !== undefined) body.counts = packed.counts;
   const counts = parseCounts(packed);
   if (unnamed.length > 0 || counts.length > origins.length)
     return { body, unnamed: unnamed.flat() };

@@ -41,5 +41,8 @@ export function recordEntries(receiver: Receiver, isBroadcast: boolean, now: num
 
 /** Records that this node has sent a message. */
 export function recordResponse(receiver: Receiver): Receiver {
-  return { ...receiver, owesAck: false, owesSyncResponse: false };
+  const { owesAck, owesSyncResponse } = receiver;
+  return owesAck || owesSyncResponse
+    ? { ...receiver, owesAck: false, owesSyncResponse: false }
+    : receiver;
 }

@@ -14,7 +14,8 @@ export interface LinkSettings {
   isMonitored: boolean;
   /** End of the startup grace period, during which the peer isn't reported as lost. */
   graceEndsAt: number;
-  timing: GossipTiming;
+  /** A function, so that the model checker and the inspector don't serialize every timeout. */
+  getTiming: () => GossipTiming;
   now: () => number;
 }
 
