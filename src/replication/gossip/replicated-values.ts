@@ -88,7 +88,7 @@ export const usesClock = (log: ReplicatedLog): log is EntryLog<Registers> =>
 
 /**
  * Returns the log to pass to `entryOf`. The time travels in the log, because a program's `entryOf`
- * may have a parameter of its own, or wrap the built-in one.
+ * may have an additional parameter, or wrap the built-in one.
  */
 export function raiseToClock(log: ReplicatedLog, clock: () => number): ReplicatedLog {
   return usesClock(log) ? log.withValues(log.values.raiseTime(clock())) : log;

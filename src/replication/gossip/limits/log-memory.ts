@@ -7,7 +7,7 @@ import type { EntryRange, Origin, ReplicatedLog, VersionVector } from '../crdts/
 /*
  * An `EntryLog` keeps every entry, so a service stops accepting changes before its heap is full. It
  * estimates the memory of its entries, because the heap's usage includes garbage, and doesn't show
- * what a restart needs.
+ * the memory that a restart needs.
  */
 
 /**

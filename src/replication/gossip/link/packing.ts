@@ -61,7 +61,7 @@ export class OriginTable {
   }
 }
 
-/** What a link needs to pack its messages. */
+/** The state with which a link packs its messages. */
 export interface Packing {
   table: OriginTable;
   /** How many rows the peer has once all messages arrive, or `undefined` if it can't unpack. */
@@ -142,7 +142,7 @@ function packEntries(body: GossipBody, table: OriginTable): GossipBody {
 export interface Unpacked {
   body: GossipBody;
   /**
-   * Set if the message has a number that the table lacks, and lists the entries with such numbers.
+   * Set if the message has a number that isn't in the table, and lists the entries with such numbers.
    * `body` then has neither those entries nor a version vector.
    */
   unnamed?: Json[] | undefined;
