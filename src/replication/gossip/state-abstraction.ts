@@ -32,8 +32,7 @@ const linkRules: Rules<LinkContext> = {
     const hasGrace = detectsFailure || isPrimaryHub;
     return [peer, isUpstream, isPrimaryHub, hasGrace && normalize.age(graceEndsAt, 0)];
   },
-  sender(sender, { settings: { peer, getTiming } }, normalize) {
-    const timing = getTiming();
+  sender(sender, { settings: { peer, timing } }, normalize) {
     const { sent, minValidAck, acknowledged, entriesSeq, versionSeq, ...timed } = sender;
     const { entriesSentAt, oldestUnsentAt, ...rest } = timed;
     const isAwaitingAck = hasUnacknowledgedEntries(sender);
@@ -48,8 +47,7 @@ const linkRules: Rules<LinkContext> = {
       hasUnsentEntries(sender) && normalize.age(oldestUnsentAt, timing.maxRetryMs),
     ];
   },
-  receiver(receiver, { settings: { peer, getTiming } }, normalize) {
-    const timing = getTiming();
+  receiver(receiver, { settings: { peer, timing } }, normalize) {
     const { received, entriesReceivedAt, broadcastReceivedAt, ...rest } = receiver;
     return [
       rest,
@@ -60,7 +58,7 @@ const linkRules: Rules<LinkContext> = {
   },
   detector({ probes, roundTripMs, heardAt }, { settings }, normalize) {
     if (!settings.detectsFailure) return undefined;
-    const normalizeAge = (time: number) => normalize.age(time, settings.getTiming().maxSilenceMs);
+    const normalizeAge = (time: number) => normalize.age(time, settings.timing.maxSilenceMs);
     const normalizedProbes = probes.map(({ seq, sentAt, isRequest }) => {
       return [normalize.sent(seq, settings.peer), normalizeAge(sentAt), isRequest];
     });
@@ -71,7 +69,7 @@ const linkRules: Rules<LinkContext> = {
     `${table.toJSON()}, ${settings.isUpstream ? peerRows === undefined : peerRows}`,
   tries: (tries) => Math.min(tries, 4), // The retry delay reaches its maximum at 4 attempts.
   syncRequestedAt: (time, { isPeerVersionUnknown, settings }, normalize) =>
-    isPeerVersionUnknown && normalize.age(time, settings.getTiming().retryMs / 2),
+    isPeerVersionUnknown && normalize.age(time, settings.timing.retryMs / 2),
 };
 
 /** Selects an object's rules. Entries are JSON, so they can't look like a node or a link. */

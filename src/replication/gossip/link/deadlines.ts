@@ -7,23 +7,21 @@ import { isInStartupGrace } from './settings.ts';
  * broadcast.
  */
 export function getSendTime({ settings, sender, receiver }: LinkState): number {
-  const { batchMs, holdMs } = settings.getTiming();
+  const { batchMs, holdMs } = settings.timing;
   return settings.isUpstream
     ? Math.max(sender.oldestUnsentAt + batchMs, receiver.broadcastReceivedAt + holdMs)
     : sender.oldestUnsentAt;
 }
 
 /** Returns the time at which the peer's acknowledgment of sent entries is overdue. */
-export function getAckDeadline({ settings, sender }: LinkState): number {
-  const timing = settings.getTiming();
-  const ackMs = settings.isUpstream ? timing.hubAckMs : timing.followerAckMs;
+export function getAckDeadline({ settings: { isUpstream, timing }, sender }: LinkState): number {
+  const ackMs = isUpstream ? timing.hubAckMs : timing.followerAckMs;
   return sender.entriesSentAt + timing.ackGraceMs + ackMs;
 }
 
 /** Returns the time at which to acknowledge entries, if no other message has done so. */
-export function getAckTime({ settings, receiver }: LinkState): number {
-  const { followerAckMs, hubAckMs } = settings.getTiming();
-  return receiver.entriesReceivedAt + (settings.isUpstream ? followerAckMs : hubAckMs);
+export function getAckTime({ settings: { isUpstream, timing }, receiver }: LinkState): number {
+  return receiver.entriesReceivedAt + (isUpstream ? timing.followerAckMs : timing.hubAckMs);
 }
 
 /** Returns whether the link exists because this node needs a way around a fault. */
@@ -38,8 +36,7 @@ export const probesSilence = ({ follows, settings }: LinkState): boolean =>
 
 /** Returns how long the peer can be silent before it is probed. */
 export function getMaxSilenceMs(state: LinkState): number {
-  const { isUpstream, getTiming } = state.settings;
-  const timing = getTiming();
+  const { isUpstream, timing } = state.settings;
   const silenceMs = isDetour(state) ? timing.detourProbeMs : timing.maxSilenceMs;
   // The hub's side waits longer, so that only one side probes an idle link.
   return isUpstream ? silenceMs : silenceMs + timing.retryMs;
@@ -61,7 +58,7 @@ export function isStreamProbeDue(state: LinkState): boolean {
  */
 export function getSyncRetryDelayMs(state: LinkState): number {
   const { settings, tries } = state;
-  const timing = settings.getTiming();
+  const { timing } = settings;
   if (settings.isPrimaryHub && !isInStartupGrace(settings)) return timing.retryMs;
   if (isPeerLost(state)) return isDetour(state) ? timing.detourProbeMs : timing.maxRetryMs;
   return Math.min(timing.maxRetryMs, timing.retryMs * 2 ** (tries - 1));

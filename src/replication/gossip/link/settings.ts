@@ -14,8 +14,7 @@ export interface LinkSettings {
   isMonitored: boolean;
   /** End of the startup grace period, during which the peer isn't reported as lost. */
   graceEndsAt: number;
-  /** A function, so that the model checker and the inspector don't serialize every timeout. */
-  getTiming: () => GossipTiming;
+  timing: GossipTiming;
   now: () => number;
 }
 
