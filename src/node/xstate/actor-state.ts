@@ -42,14 +42,15 @@ export function readMachineSnapshot(value: object): Record<string, unknown> | un
   if (!('_nodes' in value && 'machine' in value)) return undefined;
   const { historyValue, children } = value as AnyMachineSnapshot;
   const history = Object.entries(historyValue as Record<string, { id: string }[]>);
-  return {
-    ...Object.fromEntries(Object.entries(value).filter(([key]) => !DERIVED_PROPERTIES.has(key))),
-    historyValue: history.map(([id, nodes]) => [id, nodes.map((node) => node.id)]),
-    // A generated ID is omitted, because its counter only grows.
-    children: Object.entries<AnyActorRef | undefined>(children).map(([id, child]) =>
-      id === child?.sessionId ? child : [id, child],
-    ),
-  };
+  const state: Record<string, unknown> = {};
+  for (const key of Object.keys(value))
+    if (!DERIVED_PROPERTIES.has(key)) state[key] = Reflect.get(value, key);
+  state['historyValue'] = history.map(([id, nodes]) => [id, nodes.map((node) => node.id)]);
+  // A generated ID is omitted, because its counter only grows.
+  state['children'] = Object.entries<AnyActorRef | undefined>(children).map(([id, child]) =>
+    id === child?.sessionId ? child : [id, child],
+  );
+  return state;
 }
 
 /** The private fields of an actor that `readActor` needs. */
@@ -65,7 +66,7 @@ export function readActor(actor: AnyActorRef) {
   const { _parent: parent, _processingStatus: status } = toInternals(actor);
   const { options, observers, eventListeners } = actor as unknown as ActorFields;
   const snapshot: object = actor.getSnapshot();
-  const listeners = Array.from(eventListeners, ([type, { size }]) => [type, size]);
+  const listeners = [...eventListeners].map(([type, { size }]) => [type, size]);
   return {
     snapshot: readMachineSnapshot(snapshot) ?? { ...snapshot },
     /** The name of the logic in the parent's machine, or the logic itself. */

@@ -91,9 +91,9 @@ export class ActorTracker {
       const suffix =
         actor === root ? '' : ` of actor "${typeof src === 'string' ? src : actor.id}"`;
       // Arrays hide these parts from a view's `counts`, which can omit any object property.
-      const parts = Object.entries(snapshot).flatMap(([name, part]) =>
-        part === undefined ? [] : [name, createScope(part, actor, name, suffix)],
-      );
+      const parts: unknown[] = [];
+      for (const [name, part] of Object.entries(snapshot))
+        if (part !== undefined) parts.push(name, createScope(part, actor, name, suffix));
       const logic = actor === root ? undefined : src;
       return [parts, settings, parent, createScope(logic, root, 'the logic', suffix)];
     };
