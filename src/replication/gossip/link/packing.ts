@@ -98,9 +98,9 @@ export function pack(
   const { table, peerRows } = packing;
   const isSync = body.ask || body.has;
   if (peerRows === undefined)
-    return { packed: isSync ? { ...body, table: table.id } : body, packing };
+    return { packed: isSync ? Object.assign({}, body, { table: table.id }) : body, packing };
   if (!ownsTable && !isSync) return { packed: body, packing };
-  const packed = ownsTable ? packEntries(body, table) : { ...body };
+  const packed = ownsTable ? packEntries(body, table) : Object.assign({}, body);
   const { has } = body;
   if (has) {
     const others = Object.entries(has).filter(([origin]) => table.numberOf(origin) === undefined);
