@@ -1,7 +1,7 @@
 import { hasType } from '../checkers/finding-types.ts';
 import { getSentences } from '../checkers/printable-result.ts';
 import { type ClientNodeNames, formatValueList, unnamedNodes } from '../checkers/checker.ts';
-import { FinalReadTracker } from '../checkers/final-read-tracker.ts';
+import { FinalReadTracker } from '../checkers/workloads/final-read-tracker.ts';
 import { MUTATION_NOTE } from '../checkers/linearizability/check-linearizability.ts';
 import type { Finding } from '../checkers/finding.ts';
 import {

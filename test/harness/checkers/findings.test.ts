@@ -6,7 +6,7 @@ import {
 } from '../../../src/harness/checkers/finding.ts';
 import type { Checker } from '../../../src/harness/checkers/checker.ts';
 import { KafkaChecker } from '../../../src/harness/checkers/kafka/kafka-checker.ts';
-import { SetChecker } from '../../../src/harness/checkers/set-checker.ts';
+import { SetChecker } from '../../../src/harness/checkers/workloads/set-checker.ts';
 import { TestChecker } from '../../../src/harness/checkers/test-checker.ts';
 import { buildSequentialHistory, type Step } from '../../support/histories/sequential-history.ts';
 import { parseExact } from '../../../src/node/wire/json/exact-json.ts';

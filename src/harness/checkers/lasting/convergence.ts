@@ -3,7 +3,7 @@ import type { EndpointId } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
 import { formatWordList } from '../../utils/format.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
-import { computeSubsetSums, formatRanges, isInRange } from '../counter-checker.ts';
+import { computeSubsetSums, formatRanges, isInRange } from '../workloads/counter-checker.ts';
 
 /** The value that a node was asked to add, or that it returned. */
 export interface NodeValue {

@@ -1,6 +1,6 @@
 import type { Results } from '../../checkers/checker.ts';
 import { formatValidity } from '../../checkers/finding.ts';
-import { computeQuantiles } from '../../checkers/latencies.ts';
+import { computeQuantiles } from '../../checkers/workloads/latencies.ts';
 import { formatSuccessPercent } from '../../checkers/operation-counter.ts';
 import { NANOSECONDS_PER_MS } from '../../cluster/time/clock.ts';
 import { HistoryOperationTracker } from '../../history/operation-tracker.ts';

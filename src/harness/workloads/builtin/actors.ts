@@ -1,7 +1,7 @@
 import { Type } from 'typebox';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
 import { replyOf } from '../../../node/wire/schemas.ts';
-import { ActorsChecker } from '../../checkers/actors-checker.ts';
+import { ActorsChecker } from '../../checkers/workloads/actors-checker.ts';
 import type { Operation, Workload } from '../workload.ts';
 
 /** The approximate number of events that each actor receives. */

@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import { replyOf } from '../../../node/wire/schemas.ts';
-import { CounterChecker } from '../../checkers/counter-checker.ts';
+import { CounterChecker } from '../../checkers/workloads/counter-checker.ts';
 import type { Random } from '../../cluster/time/random.ts';
 import { AnyInteger } from '../../history/any-integer.ts';
 import type { Operation, Workload } from '../workload.ts';

@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import { replyOf } from '../../../node/wire/schemas.ts';
-import { EchoChecker } from '../../checkers/echo-checker.ts';
+import { EchoChecker } from '../../checkers/workloads/echo-checker.ts';
 import { oneRequest } from '../generators/common.ts';
 import type { Workload } from '../workload.ts';
 

@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import { replyOf } from '../../../node/wire/schemas.ts';
-import { createLinKvChecker } from '../../checkers/lin-kv-checker.ts';
+import { createLinKvChecker } from '../../checkers/workloads/lin-kv-checker.ts';
 import { createPositiveOption } from '../../utils/option-schemas.ts';
 import { oneRequest } from '../generators/common.ts';
 import type { LoadContext, Operation, OperationSource, Workload } from '../workload.ts';

@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import { replyOf } from '../../../node/wire/schemas.ts';
-import { UniqueIdsChecker } from '../../checkers/unique-ids-checker.ts';
+import { UniqueIdsChecker } from '../../checkers/workloads/unique-ids-checker.ts';
 import { noArgumentSchema, oneRequest } from '../generators/common.ts';
 import type { Workload } from '../workload.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
-import { CounterChecker } from '../../../../src/harness/checkers/counter-checker.ts';
-import { SetChecker } from '../../../../src/harness/checkers/set-checker.ts';
+import { CounterChecker } from '../../../../src/harness/checkers/workloads/counter-checker.ts';
+import { SetChecker } from '../../../../src/harness/checkers/workloads/set-checker.ts';
 import { TestChecker } from '../../../../src/harness/checkers/test-checker.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { CounterChecker } from '../../../../src/harness/checkers/counter-checker.ts';
+import { CounterChecker } from '../../../../src/harness/checkers/workloads/counter-checker.ts';
 import { TestChecker } from '../../../../src/harness/checkers/test-checker.ts';
 
 /** An add by a process, the start of a fault, or the result of a read. */

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from '@jest/globals';
-import fc from '../../support/fast-check.ts';
-import type { HistoryOperation } from '../../../src/harness/history/operation-tracker.ts';
-import { UniqueIdsChecker } from '../../../src/harness/checkers/unique-ids-checker.ts';
-import { checkDraftEvents, operation } from '../../support/histories/history-builder.ts';
-import { runs } from '../../support/runs.ts';
+import fc from '../../../support/fast-check.ts';
+import type { HistoryOperation } from '../../../../src/harness/history/operation-tracker.ts';
+import { UniqueIdsChecker } from '../../../../src/harness/checkers/workloads/unique-ids-checker.ts';
+import { checkDraftEvents, operation } from '../../../support/histories/history-builder.ts';
+import { runs } from '../../../support/runs.ts';
 
 const RUNS = runs(500);
 

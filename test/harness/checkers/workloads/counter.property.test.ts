@@ -1,8 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from '../../support/fast-check.ts';
-import { checkWorkloadHistory } from '../../support/histories/recorded.ts';
-import { buildSequentialHistory, type Step } from '../../support/histories/sequential-history.ts';
-import { runs } from '../../support/runs.ts';
+import fc from '../../../support/fast-check.ts';
+import { checkWorkloadHistory } from '../../../support/histories/recorded.ts';
+import {
+  buildSequentialHistory,
+  type Step,
+} from '../../../support/histories/sequential-history.ts';
+import { runs } from '../../../support/runs.ts';
 
 const RUNS = runs(500);
 

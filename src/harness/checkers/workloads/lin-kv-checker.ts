@@ -1,12 +1,12 @@
-import type { HistoryOperation } from '../history/operation-tracker.ts';
-import type { Checker } from './checker.ts';
-import { linearizable } from './linearizability/linearizable.ts';
+import type { HistoryOperation } from '../../history/operation-tracker.ts';
+import type { Checker } from '../checker.ts';
+import { linearizable } from '../linearizability/linearizable.ts';
 import {
   createRegisterModel,
   type RegisterInput,
   type RegisterOutput,
-} from './linearizability/register-model.ts';
-import { formatCountedNoun } from '../utils/format.ts';
+} from '../linearizability/register-model.ts';
+import { formatCountedNoun } from '../../utils/format.ts';
 
 type RegisterKey = string | number;
 

@@ -1,18 +1,18 @@
 import { FinalReadTracker } from './final-read-tracker.ts';
-import { Suspicion, createUnknownFinding } from './finding.ts';
-import { jsonKey } from '../../node/wire/json/canonical-json.ts';
-import type { HistoryOperation } from '../history/operation-tracker.ts';
-import { stringifyExact } from '../../node/wire/json/exact-json.ts';
+import { Suspicion, createUnknownFinding } from '../finding.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
+import type { HistoryOperation } from '../../history/operation-tracker.ts';
+import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import {
   type ClientNodeNames,
   type Checker,
   type CheckResult,
   formatNodeFraction,
   unnamedNodes,
-} from './checker.ts';
-import { formatWordList } from '../utils/format.ts';
-import { EvenSample } from '../utils/even-sample.ts';
-import type { SumsDiagramData, SumsDiagramPoint } from './anomaly-diagram.ts';
+} from '../checker.ts';
+import { formatWordList } from '../../utils/format.ts';
+import { EvenSample } from '../../utils/even-sample.ts';
+import type { SumsDiagramData, SumsDiagramPoint } from '../anomaly-diagram.ts';
 
 const TOO_MANY_SUMS = 'Too many adds are indeterminate to compute the set of valid sums.';
 

@@ -1,6 +1,6 @@
-import { Suspicion } from './finding.ts';
-import type { HistoryOperation } from '../history/operation-tracker.ts';
-import { type ClientNodeNames, formatNodeFraction } from './checker.ts';
+import { Suspicion } from '../finding.ts';
+import type { HistoryOperation } from '../../history/operation-tracker.ts';
+import { type ClientNodeNames, formatNodeFraction } from '../checker.ts';
 
 /**
  * Tracks which final reads succeeded. Maelstrom ignores failed final reads, even if all of them

@@ -1,8 +1,8 @@
-import { stringifyExact } from '../../node/wire/json/exact-json.ts';
+import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import { FinalReadTracker } from './final-read-tracker.ts';
-import { Suspicion, createUnknownFinding } from './finding.ts';
-import type { HistoryOperation } from '../history/operation-tracker.ts';
-import { jsonKey } from '../../node/wire/json/canonical-json.ts';
+import { Suspicion, createUnknownFinding } from '../finding.ts';
+import type { HistoryOperation } from '../../history/operation-tracker.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import {
   type ClientNodeNames,
   type Checker,
@@ -11,9 +11,9 @@ import {
   formatValueList,
   formatNodeFraction,
   unnamedNodes,
-} from './checker.ts';
+} from '../checker.ts';
 import { computeQuantiles, describeLatencies, getLatency, STALENESS_LABEL } from './latencies.ts';
-import { formatCountedNoun, formatAll } from '../utils/format.ts';
+import { formatCountedNoun, formatAll } from '../../utils/format.ts';
 
 type EventPosition = HistoryOperation['invoked'];
 

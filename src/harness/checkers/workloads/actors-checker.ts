@@ -1,10 +1,10 @@
-import { jsonKey } from '../../node/wire/json/canonical-json.ts';
-import { stringifyExact } from '../../node/wire/json/exact-json.ts';
-import { formatCountedNoun } from '../utils/format.ts';
-import { Suspicion } from './finding.ts';
-import type { HistoryOperation } from '../history/operation-tracker.ts';
-import type { Checker, CheckResult, CheckerSummaryLine } from './checker.ts';
-import { getOwn } from '../../node/wire/get-own.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
+import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
+import { formatCountedNoun } from '../../utils/format.ts';
+import { Suspicion } from '../finding.ts';
+import type { HistoryOperation } from '../../history/operation-tracker.ts';
+import type { Checker, CheckResult, CheckerSummaryLine } from '../checker.ts';
+import { getOwn } from '../../../node/wire/get-own.ts';
 
 /**
  * An entry in an actor's journal: its time, the event's idempotency key, and the timers that fired.

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from '../../support/fast-check.ts';
-import type { HistoryOperation } from '../../../src/harness/history/operation-tracker.ts';
-import { SetChecker } from '../../../src/harness/checkers/set-checker.ts';
-import { broadcast, checkDraftEvents, read } from '../../support/histories/history-builder.ts';
-import { runs } from '../../support/runs.ts';
+import fc from '../../../support/fast-check.ts';
+import type { HistoryOperation } from '../../../../src/harness/history/operation-tracker.ts';
+import { SetChecker } from '../../../../src/harness/checkers/workloads/set-checker.ts';
+import { broadcast, checkDraftEvents, read } from '../../../support/histories/history-builder.ts';
+import { runs } from '../../../support/runs.ts';
 
 const RUNS = runs(500);
 const VALUES = 4;

@@ -1,11 +1,11 @@
-import { getOrAdd } from '../utils/get-or-add.ts';
-import { toCanonicalJson } from '../../node/wire/json/canonical-json.ts';
-import { ExactNumber } from '../../node/wire/json/exact-json.ts';
-import { Suspicion, markUnknownForMaelstrom } from './finding.ts';
-import type { HistoryOperation } from '../history/operation-tracker.ts';
-import type { Checker, CheckResult } from './checker.ts';
-import type { TimelineBar, TimelineDiagramData } from './anomaly-diagram.ts';
-import { formatAll } from '../utils/format.ts';
+import { getOrAdd } from '../../utils/get-or-add.ts';
+import { toCanonicalJson } from '../../../node/wire/json/canonical-json.ts';
+import { ExactNumber } from '../../../node/wire/json/exact-json.ts';
+import { Suspicion, markUnknownForMaelstrom } from '../finding.ts';
+import type { HistoryOperation } from '../../history/operation-tracker.ts';
+import type { Checker, CheckResult } from '../checker.ts';
+import type { TimelineBar, TimelineDiagramData } from '../anomaly-diagram.ts';
+import { formatAll } from '../../utils/format.ts';
 
 /** Maximum number of duplicate IDs listed in the statistics. */
 const MAX_LISTED = 48;

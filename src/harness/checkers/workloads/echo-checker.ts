@@ -1,8 +1,8 @@
-import { Suspicion } from './finding.ts';
-import type { HistoryOperation } from '../history/operation-tracker.ts';
-import { jsonKey } from '../../node/wire/json/canonical-json.ts';
-import { stringifyExact } from '../../node/wire/json/exact-json.ts';
-import { type Checker, type CheckResult, unnamedNodes } from './checker.ts';
+import { Suspicion } from '../finding.ts';
+import type { HistoryOperation } from '../../history/operation-tracker.ts';
+import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
+import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
+import { type Checker, type CheckResult, unnamedNodes } from '../checker.ts';
 
 /**
  * Checks that every reply echoes the request's payload. As in Maelstrom, an error reply is a
