@@ -16,11 +16,12 @@ import {
 } from '../support/markdown.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { isThorough } from '../support/runs.ts';
+import { hasChanged } from './changed-files.ts';
 import { Session } from './session.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-/** The pages that run at the smallest test size. */
+/** The pages that run at the smallest test size even if they haven't changed. */
 const QUICK_PAGES = new Set([
   'docs/tutorials/durable-actor.md',
   'docs/how-to/operations/backup.md',
@@ -103,7 +104,8 @@ describeOnNats("the manual's commands", () => {
 
   describe.each(Object.entries(places))('in %s', (_, { base, executable, prepare, select }) => {
     const pages = handWrittenPages.filter(
-      (page) => (isThorough || QUICK_PAGES.has(page)) && select(page).length > 0,
+      (page) =>
+        (isThorough || hasChanged(page) || QUICK_PAGES.has(page)) && select(page).length > 0,
     );
 
     it.each(pages)(

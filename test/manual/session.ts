@@ -13,6 +13,7 @@ const SHORTENING_FLAGS: Record<string, string> = {
   test: '--time-limit 2',
   challenge: '--time-limit 1',
   explore: '--runs 20 --seed 1 --jobs 1 --shrink-time 1',
+  verify: '--time-limit 5',
   play: '-o player.html',
 };
 

@@ -1,21 +1,19 @@
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe } from '@jest/globals';
+import { RELEASED_COMMITS } from './release-list.ts';
 
 export const CURRENT_RELEASE = join(import.meta.dirname, '../..');
 
-const COMMITS: string[] =
-  readFileSync(join(import.meta.dirname, 'releases.txt'), 'utf8').match(/^[0-9a-f]+/gm) ?? [];
-
 /** Returns whether `commit` is a listed release that is older than the release `other`. */
 export const isOlder = (commit: string, other: string) =>
-  COMMITS.indexOf(commit) > COMMITS.indexOf(other);
+  RELEASED_COMMITS.indexOf(commit) > RELEASED_COMMITS.indexOf(other);
 
 /** A directory that has a built checkout of some releases, each named after its commit. */
 const { RELEASES } = process.env;
 
 /** The earlier releases that are available, newest first. */
-export const earlierReleases = COMMITS.map((commit) => ({
+export const earlierReleases = RELEASED_COMMITS.map((commit) => ({
   commit,
   directory: resolve(RELEASES ?? '', commit),
 })).filter(({ directory }) => RELEASES && existsSync(join(directory, 'dist')));
