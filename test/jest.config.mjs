@@ -27,6 +27,7 @@ export default {
   testEnvironment: '<rootDir>/test/support/jest/environment.mjs',
   testMatch: ['<rootDir>/machines/**/*.test.ts', '<rootDir>/test/**/*.test.ts'],
   testPathIgnorePatterns: ['/node_modules/', ...(await listUnnamedSlowTests(rootDir))],
+  testSequencer: '<rootDir>/test/support/jest/sequencer.mjs',
   testTimeout: 120_000,
   transform: { '\\.ts$': ['@swc/jest', { jsc: { target: 'es2022' } }] },
   workerGracefulExitTimeout: 2000,

@@ -1,4 +1,5 @@
-# Runs the full-size suite, and tests against the latest releases of Maelstrom and XState.
+# Runs the full-size suite, all slow files on each Node.js version, and tests against the latest
+# releases of Maelstrom and XState.
 name: weekly
 
 on:
@@ -44,6 +45,24 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm run test:xstate -- 5
+
+  versions:
+    runs-on: ubuntu-latest
+    timeout-minutes: 75
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ['20.19', '22', '24', '26']
+    name: Node.js ${{ matrix.node }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # The upgrade tests build earlier releases.
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: .ci/run
 
   slow:
     runs-on: ubuntu-latest
