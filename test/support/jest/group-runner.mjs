@@ -6,7 +6,7 @@ const sharedSandbox = {
   testEnvironment: join(import.meta.dirname, 'shared-environment.mjs'),
 };
 
-/** The test files that replace a module or a global. Slow tests also run alone. */
+/** The test files that replace a module or a global. */
 const ISOLATED_FILES = new Set([
   'test/node/runtime/event-loop-stalls.test.ts',
   'test/service/actors/host/effect-runner.test.ts',
@@ -15,11 +15,27 @@ const ISOLATED_FILES = new Set([
 /** Each of these directories is a group. All other files form one more group. */
 const LARGE_DIRECTORIES = ['test/harness/', 'test/node/', 'test/service/'];
 
+/** The slow files in each of these directories are a group. Other slow files run alone. */
+const IN_PROCESS_DIRECTORIES = [
+  'test/harness/checkers/',
+  'test/harness/faults/',
+  'test/harness/model-checker/',
+  'test/harness/player/',
+  'test/harness/report/tracing/',
+  'test/harness/runner/monitors/',
+  'test/replication/gossip/',
+  'test/replication/raft/',
+  'test/service/actors/host/',
+  'test/service/actors/migration/',
+];
+
 /** Returns the name of a test file's group, which is its own path if it runs alone. */
 function getGroupName({ path, context }) {
   const file = relative(context.config.rootDir, path).replaceAll(sep, '/');
-  if (file.endsWith('.slow.test.ts') || ISOLATED_FILES.has(file)) return file;
-  return LARGE_DIRECTORIES.find((directory) => file.startsWith(directory)) ?? 'other';
+  const containsFile = (directory) => file.startsWith(directory);
+  if (ISOLATED_FILES.has(file)) return file;
+  if (file.endsWith('.slow.test.ts')) return IN_PROCESS_DIRECTORIES.find(containsFile) ?? file;
+  return LARGE_DIRECTORIES.find(containsFile) ?? 'other';
 }
 
 /** Splits test files into groups, and returns the group that is likely to take longest first. */
