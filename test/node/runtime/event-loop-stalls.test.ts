@@ -9,21 +9,21 @@ import {
 describe('an event loop stall', () => {
   it('is logged with the task that caused it', async () => {
     const lines: string[] = [];
+    // The task uses 0.6 s of CPU time and of the clock, however busy the host is.
+    let nowMs = 0;
+    jest.spyOn(Object.getPrototypeOf(performance), 'now').mockImplementation(() => nowMs);
+    jest.spyOn(process, 'cpuUsage').mockImplementation(() => ({ user: nowMs * 1000, system: 0 }));
     const stopMonitoring = monitorEventLoopStalls('n0', (text) => lines.push(text));
-    await delay(150);
     measureTask(
       () => 'handling "write" from c1',
-      () => {
-        const { user } = process.cpuUsage();
-        while (process.cpuUsage().user - user < 600_000);
-      },
+      () => (nowMs += 600),
     );
-    await delay(250);
+    while (lines.length === 0) await delay(20);
     stopMonitoring();
-    // On a loaded host, the stall can be attributed to the process not running.
-    expect(lines.join('\n')).toMatch(
-      /for \d+\.\d s because the event loop was blocked by handling "write" from c1\.$|process was not running/m,
-    );
+    jest.restoreAllMocks();
+    expect(lines).toEqual([
+      'n0 was unresponsive for 0.5 s because the event loop was blocked by handling "write" from c1.',
+    ]);
   });
 
   it.each([
