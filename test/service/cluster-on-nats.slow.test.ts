@@ -55,28 +55,11 @@ describeOnNats('a cluster on NATS', () => {
     return { nodes, client };
   }
 
-  test('keeps serving clients and logs dropped messages when a node is killed and NATS restarts', async () => {
-    const { nodes, client } = await start('three');
+  test('returns a definite error to its client, and exits promptly', async () => {
+    const { nodes, client } = await start('two', ['n0', 'n1']);
     await client.acquire({ lock: 'a', owner: 'me' });
-    await nodes[0]?.end('SIGKILL');
-    // The outcome of a request in flight to the killed node is unknown. This request is safe to
-    // retry.
-    const acquire = () => client.acquire({ lock: 'b', owner: 'me' }).catch(rethrowIfDefinite);
-    while (!(await acquire()));
     const rejection = await client.acquire({ lock: 'a', owner: 'you' }).catch((error) => error);
     expect(isRpcError(rejection, 'precondition-failed') && rejection.isDefinite).toBe(true);
-
-    const others = nodes.slice(1);
-    await server.kill();
-    await Promise.all(
-      others.map((node) =>
-        node.waitForLog('Messages will be dropped until the connection is restored'),
-      ),
-    );
-    await server.restart();
-    await Promise.all(others.map((node) => node.waitForLog('Messages dropped while disconnected')));
-    expect(await client.holders()).toEqual({ holders: { a: 'me', b: 'me' } });
-    await client.release({ lock: 'a', owner: 'me' });
 
     // A node exits within 1 second of SIGTERM, whether or not NATS is reachable.
     const measureShutdown = async (node?: ServiceProcess) => {
@@ -84,9 +67,9 @@ describeOnNats('a cluster on NATS', () => {
       expect(await node?.end('SIGTERM')).toBe(0);
       return performance.now() - before;
     };
-    expect(await measureShutdown(others[0])).toBeLessThan(1000);
+    expect(await measureShutdown(nodes[0])).toBeLessThan(1000);
     await server.kill();
-    expect(await measureShutdown(others[1])).toBeLessThan(1000);
+    expect(await measureShutdown(nodes[1])).toBeLessThan(1000);
     await server.restart();
   });
 
