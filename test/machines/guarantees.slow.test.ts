@@ -5,18 +5,21 @@ import {
   guarantees,
   type NodeName,
 } from './guarantees.ts';
-import { runs, some } from '../support/runs.ts';
+import { isThorough, runs, some } from '../support/runs.ts';
 
-describe.each(Object.keys(guarantees) as NodeName[])('%s', (name) => {
+// These two nodes use the same engine and data types as `broadcast` and `pn-counter`.
+const names = (Object.keys(guarantees) as NodeName[]).filter(
+  (name) => isThorough || (name !== 'g-set' && name !== 'g-counter'),
+);
+
+describe.each(names)('%s', (name) => {
   it.each(some([5, 2], 1))(`${guarantees[name].description}: %i nodes`, async (nodeCount) => {
     const { default: node } = await import(`../../machines/${name}/${name}.ts`);
     expect(await findGuaranteeViolation(name, node, nodeCount)).toBeUndefined();
   });
 });
 
-const outlasting = Object.entries(guarantees).filter(([, { outlasts }]) => outlasts?.length);
-
-it.each(outlasting.map(([name]) => name as NodeName))(
+it.each(names.filter((name) => guarantees[name].outlasts?.length))(
   '%s works while a fault lasts',
   async (name) => {
     const { default: node } = await import(`../../machines/${name}/${name}.ts`);

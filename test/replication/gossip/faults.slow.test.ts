@@ -10,7 +10,7 @@ import registers from '../../../machines/txn-rw-register/txn-rw-register.ts';
 import { diskModes } from '../../../src/harness/cluster/disks/disk-mode.ts';
 import { countersWithBugs, broadcastsWithBugs } from '../../support/gossip/injected-bugs.ts';
 import { sum } from '../../support/gossip/sum.ts';
-import { runs } from '../../support/runs.ts';
+import { runs, some } from '../../support/runs.ts';
 
 const nodes = {
   broadcast,
@@ -91,7 +91,8 @@ const killAtAnyTime: Partial<SimulatedTest> = {
   timeLimit: 5,
 };
 
-const names = Object.keys(nodes) as Name[];
+/** One node for each data type. At full size, also the other nodes with the same types. */
+const names = some<Name>(['broadcast', 'pn-counter', 'txn-rw-register', 'g-set', 'g-counter'], 3);
 const seeds = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
 
 describe('gossip nodes under faults', () => {
