@@ -6,12 +6,19 @@ import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import lockNode from './custom/lock-node.ts';
 import lockWorkload from './custom/lock.ts';
 import { some } from '../../support/runs.ts';
+import { buildOnce } from '../../support/nodes/build-once.ts';
 
 const { folder, run } = createCliRunner();
 const customDirectory = join(import.meta.dirname, 'custom');
 const workload = join(customDirectory, 'lock.ts');
 const load = ['--rate', '50', '--time-limit', '2', '--seed', '1'];
-const subject = ['-w', workload, '--bin', join(customDirectory, 'lock-node.ts'), ...load];
+const subject = [
+  '-w',
+  workload,
+  '--bin',
+  buildOnce(join(customDirectory, 'lock-node.ts')),
+  ...load,
+];
 
 describe('a custom workload module', () => {
   it('can be run, saved, and checked again', async () => {

@@ -10,8 +10,9 @@ import { PaymentProvider } from '../../support/actors/payment-provider.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
 import { runs } from '../../support/runs.ts';
+import { buildOnce } from '../../support/nodes/build-once.ts';
 
-const machine = join(import.meta.dirname, '../../support/actors/paid-order.ts');
+const machine = buildOnce(join(import.meta.dirname, '../../support/actors/paid-order.ts'));
 const ids = ['n0', 'n1', 'n2'];
 const ORDERS = runs(30, 1000);
 const CLIENTS = 10;

@@ -9,10 +9,11 @@ import { ServiceProcess } from '../../support/nats/service-process.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { PostgresServer } from '../../support/postgres/postgres-server.ts';
 import { some } from '../../support/runs.ts';
+import { buildOnce } from '../../support/nodes/build-once.ts';
 
 const TIMEOUT_MS = 600_000;
 
-const job = join(import.meta.dirname, '../../support/actors/crashing-job.ts');
+const job = buildOnce(join(import.meta.dirname, '../../support/actors/crashing-job.ts'));
 const directory = mkdtempSync(join(tmpdir(), 'crash-loops-'));
 const FIXED = join(directory, 'fixed');
 const processes: ServiceProcess[] = [];

@@ -5,8 +5,9 @@ import { afterAll, expect, test } from '@jest/globals';
 import { eventually } from '../../support/wait-until.ts';
 import { encodeBatch } from '../../../src/node/storage/format.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
+import { buildOnce } from '../../support/nodes/build-once.ts';
 
-const machine = join(import.meta.dirname, '../../support/actors/stored-order.ts');
+const machine = buildOnce(join(import.meta.dirname, '../../support/actors/stored-order.ts'));
 /**
  * A log file for each store version, captured when an action killed the process. Version 1 is from
  * commit `f610a69`.

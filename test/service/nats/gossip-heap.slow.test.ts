@@ -2,12 +2,13 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
+import { buildOnce } from '../../support/nodes/build-once.ts';
 import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { some } from '../../support/runs.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const cli = createCliRunner();
-const SOURCE = join(import.meta.dirname, '../../support/gossip/documents.ts');
+const bin = buildOnce(join(import.meta.dirname, '../../support/gossip/documents.ts'));
 
 describeOnNats('a gossip service with a 100 MB heap', () => {
   let server: NatsServer;
@@ -35,7 +36,7 @@ describeOnNats('a gossip service with a 100 MB heap', () => {
       if (nodeCount > 1) args.push('--nats', server.url, '--cluster', name);
       const env = { NODE_OPTIONS: '--max-old-space-size=100', DATA_TYPE: type, KEYS: String(keys) };
       const startAll = () => {
-        nodes = ids.map((id) => new ServiceProcess(SOURCE, [...args, '--id', id], env));
+        nodes = ids.map((id) => new ServiceProcess(bin, [...args, '--id', id], env));
         return Promise.all(nodes.map((node) => node.address()));
       };
       const post = async (address: string, request: string, body = {}): Promise<any> => {

@@ -21,7 +21,7 @@ const runs = {
   'txn-list-append, invalid': `txn-list-append --bin ${nodes}/transactions --time-limit 3 --rate 60 -- blind`,
   'kafka, valid': `kafka --bin ${root}/bin/kafka --simulate --rate 30`,
   'broadcast, valid': `broadcast --bin ${root}/bin/broadcast --simulate --rate 10`,
-  'broadcast with a partition, valid': `broadcast --bin ${root}/machines/simple-gossip/simple-gossip.ts --simulate --nemesis partition`,
+  'broadcast with a partition, valid': `broadcast --bin ${root}/bin/simple-gossip --simulate --nemesis partition`,
   'broadcast, aborted': `broadcast --bin ${nodes}/faulty --time-limit 3 -- crashes`,
   'echo, valid': `echo --bin ${root}/bin/echo --simulate`,
   'echo, invalid': `echo --bin ./parrot --time-limit 3`,

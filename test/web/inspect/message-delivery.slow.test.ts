@@ -7,6 +7,7 @@ import { ReorderBuffer } from '../../../src/web/inspect/recording/reorder-buffer
 import { findFreePort } from '../../support/free-port.ts';
 import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { some } from '../../support/runs.ts';
+import { buildOnce } from '../../support/nodes/build-once.ts';
 
 const cli = createCliRunner();
 const machines = join(import.meta.dirname, '../../../machines');
@@ -49,7 +50,7 @@ async function record([workload, bin]: readonly [string, string], flags: string)
   if (workload !== 'echo') options.push('--quiet-time', '2');
   const inspect = `--inspect=ws://127.0.0.1:${await findFreePort()}`;
   const { stdout, stderr } = await cli.run(
-    ['test', '-w', workload, '--bin', bin, inspect, ...options],
+    ['test', '-w', workload, '--bin', buildOnce(bin), inspect, ...options],
     name,
   );
   expect(stdout + stderr).toContain('inspection.ndjson');

@@ -9,6 +9,7 @@ import { type AnyActorRef, assign, sendTo, setup } from 'xstate';
 import type marketOrder from '../../../examples/marketplace/order.ts';
 import { freePort } from '../../../support/nats/nats-server.ts';
 import { ServiceProcess } from '../../../support/nats/service-process.ts';
+import { buildOnce } from '../../../support/nodes/build-once.ts';
 
 const quiet = { log: () => {} };
 
@@ -85,7 +86,7 @@ test('machines in separate processes reach each other through their configured U
   const ports = await Promise.all(names.map(freePort));
   const addresses = names.map((name, index) => `${name}=http://127.0.0.1:${ports[index]}`);
   const nodes = names.map((name, index) => {
-    const file = join(import.meta.dirname, `../../../examples/marketplace/${name}.ts`);
+    const file = buildOnce(join(import.meta.dirname, `../../../examples/marketplace/${name}.ts`));
     const args = ['--port', String(ports[index]), '--data-dir', join(dataDir, name)];
     return new ServiceProcess(file, [...args, '--others', addresses.join(',')]);
   });

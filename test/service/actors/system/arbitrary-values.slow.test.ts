@@ -7,8 +7,9 @@ import { connect } from 'maelstate/client';
 import { generate } from '../../../support/actors/arbitrary-values.ts';
 import { ServiceProcess } from '../../../support/nats/service-process.ts';
 import { isThorough } from '../../../support/runs.ts';
+import { buildOnce } from '../../../support/nodes/build-once.ts';
 
-const file = join(import.meta.dirname, '../../../support/actors/arbitrary-values.ts');
+const file = buildOnce(join(import.meta.dirname, '../../../support/actors/arbitrary-values.ts'));
 const dataDir = mkdtempSync(join(tmpdir(), 'maelstate-values-'));
 const seeds = Array.from({ length: isThorough ? 300 : 20 }, (_, index) => index + 1);
 // This seed is an error that refers to one long string 20,000 times.
