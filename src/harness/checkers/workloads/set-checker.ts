@@ -49,7 +49,7 @@ interface ElementClasses {
   neverRead: readonly Element[];
 }
 
-/** What a summary says about the lost values. It calls them lost only if no node returns any. */
+/** Describes the lost values for a summary. It calls them lost only if no node returns any. */
 type LossStatus = 'lost' | 'missing on some nodes' | 'missing from the last read';
 
 /** An entry of the `worst-stale` figure. */

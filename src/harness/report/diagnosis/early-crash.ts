@@ -22,7 +22,7 @@ export function explainEarlyCrash(finding: Finding, run: SavedRunRecord): Findin
   };
 }
 
-/** Returns the nodes that got such a message, and hadn't answered `topology` when the run ended. */
+/** Returns the nodes that got such a message, and never replied to `topology`. */
 function findEarlyReceivers(run: SavedRunRecord): EndpointId[] {
   const inFlight = new Map<number, SendLine>();
   const awaitsTopology = new Map<EndpointId, boolean>();

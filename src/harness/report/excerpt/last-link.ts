@@ -9,12 +9,12 @@ import { type RecordedMessage, toSeconds } from '../report-data.ts';
 
 /** The link on which a value stopped. */
 export interface LastLink {
-  /** A node that had the value, and a node that lacks it. */
+  /** A node that had the value, and a node that is missing it. */
   source: EndpointId;
   target: EndpointId;
   /** The messages that are known to have brought the value to `source`, latest first. */
   hops: RecordedMessage[];
-  /** The message that delivered the value to a node that lacks it, or else the last to list it. */
+  /** The message that delivered the value to a node that is missing it, or the last to list it. */
   attempt: RecordedMessage | undefined;
   /** The fault that kept the value from `target` or erased it there, if that fault ended. */
   fault: Fault | undefined;

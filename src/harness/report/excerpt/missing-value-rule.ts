@@ -16,7 +16,7 @@ const MAX_NEXT_MESSAGES = 3;
 
 /**
  * Shows where a value stopped: its path to a node that has it, and then what that node exchanged
- * with a node that lacks it. A correct node survives a fault, so the bug is in the later messages.
+ * with a node that is missing it. A correct node survives a fault, so the bug is in later messages.
  *
  * @param readers The nodes whose final reads omit the value.
  */

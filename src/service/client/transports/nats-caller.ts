@@ -151,7 +151,7 @@ class NodeSelector {
     // Keep using the current node until the lookup completes.
     void Promise.all([chosen, next]).then(async ([current, candidate]) => {
       if (!candidate) return;
-      // A report can lack `gossip` while its node loads its data, or if that node is old.
+      // A report has no `gossip` while its node loads its data, or if that node is old.
       const isLeaderless = current && !current.service && !candidate.service;
       if (isLeaderless && !(await this.#isStalled(current.node))) return;
       if (this.#chosen === chosen) this.#chosen = next;
@@ -169,7 +169,7 @@ class NodeSelector {
     if (this.#chosen === chosen && node?.node === id) this.#chosen = undefined;
   }
 
-  /** Such a node still answers reads, but it receives no new entries. */
+  /** Such a node still serves reads, but it receives no new entries. */
   async #isStalled(id: EndpointId): Promise<boolean> {
     for await (const { node, gossip } of requestNodeReports(this.#wire, REPORT_TIMEOUT_MS))
       if (node === id) return gossip?.isDiskStalled === true;
