@@ -126,7 +126,8 @@ function packEntries(body: GossipBody, table: OriginTable): GossipBody {
   for (const range of news) {
     const { origin, upTo, values } = range;
     const number = table.numberOf(origin);
-    if (number === undefined) {
+    // The ranges of a custom log can have more fields, which the packed form has no room for.
+    if (number === undefined || Object.keys(range).length > 3) {
       (packed.news ??= []).push(range);
     } else {
       packed.values ??= [];
