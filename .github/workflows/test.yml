@@ -35,6 +35,8 @@ jobs:
     name: Node.js ${{ matrix.node }}
     steps:
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # A loader test builds an earlier release.
       - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}

@@ -59,8 +59,12 @@ function getCommands(page: string): string[] {
     .filter((line) => /^(npx maelstate|curl|until curl) /.test(line) && !NEEDS_MORE.test(line));
 }
 
+const usesClone = (page: string) =>
+  getCommands(page).some((command) => NAMES_CLONE_FILE.test(command));
+
 const places = {
   'a clone': {
+    isBestFor: usesClone,
     base: clones,
     executable: join(root, 'bin/maelstate'),
     prepare: (folder: string) => prepareClone(folder, []),
@@ -71,15 +75,17 @@ const places = {
     },
   },
   'a project that has the package installed': {
+    isBestFor: (page: string) => !usesClone(page),
     base: project,
     executable: join(project, 'node_modules/.bin/maelstate'),
     prepare: (folder: string) => mkdirSync(folder),
     /** Omits the commands that use files of the clone, or the results of such commands. */
     select(page: string): string[] {
-      const commands = getCommands(page);
-      const usesClone = commands.some((command) => NAMES_CLONE_FILE.test(command));
-      const usesResults = (command: string) => usesClone && / (store\/|request )/.test(command);
-      return commands.filter((command) => !NAMES_CLONE_FILE.test(command) && !usesResults(command));
+      const usesResults = (command: string) =>
+        usesClone(page) && / (store\/|request )/.test(command);
+      return getCommands(page).filter(
+        (command) => !NAMES_CLONE_FILE.test(command) && !usesResults(command),
+      );
     },
   },
 };
@@ -102,10 +108,12 @@ describeOnNats("the manual's commands", () => {
   afterEach(() => session?.stop());
   afterAll(() => nats.stop());
 
-  describe.each(Object.entries(places))('in %s', (_, { base, executable, prepare, select }) => {
+  describe.each(Object.entries(places))('in %s', (_, place) => {
+    const { base, executable, prepare, select, isBestFor } = place;
     const pages = handWrittenPages.filter(
       (page) =>
-        (isThorough || hasChanged(page) || QUICK_PAGES.has(page)) && select(page).length > 0,
+        (isThorough || QUICK_PAGES.has(page) || (hasChanged(page) && isBestFor(page))) &&
+        select(page).length > 0,
     );
 
     it.each(pages)(

@@ -60,8 +60,8 @@ function shareSandbox(group) {
  * A Jest runner that loads modules once per group of test files instead of once per file. Loading
  * and optimizing the same few hundred modules would otherwise take most of a typical file's time.
  *
- * Each group gets a new process and runs in alphabetical order, so a file always follows the same
- * files. With `--runInBand`, files share nothing.
+ * Each group gets a new process and runs in alphabetical order, so the order of its files is
+ * repeatable. With `--runInBand`, files share nothing.
  */
 export default class GroupRunner extends TestRunner {
   #processCount;
