@@ -184,6 +184,13 @@ it.each<[string, Partial<Conditions>]>([
   expect(check({ ...ideal, ...conditions }).backlogCopies).toBeLessThan(2);
 });
 
+it('the sync requests that queue up behind a large last batch do not repeat it', () => {
+  const network = { seed: 4, latencyMs: 100, loss: 0.05, megabitsPerSecond: 2 };
+  const cluster = { nodeCount: 5, isService: false, syncMs: 50, latecomer: 1, hung: 0 };
+  const load = { backlog: { entries: 4, entryBytes: 1_500_000 }, writers: [] };
+  expect(check({ ...ideal, ...network, ...cluster, ...load }).backlogCopies).toBeLessThan(2.1);
+});
+
 it('followers route around a hub whose disk hangs', () => {
   expect(check({ ...ideal, hung: 0 }).lagging).toEqual([]);
 });

@@ -23,8 +23,8 @@ export interface Sender {
   /** Whether the last batch was full. The remaining entries wait for the peer's version vector. */
   hasMore: boolean;
   /**
-   * The log that the last full batch came from. It is sent completely before any newer entry, or a
-   * stream of small entries would keep a large one out of every batch.
+   * The log that the last full batch came from, until the peer's version covers it. It is sent before
+   * any newer entry, or a stream of small entries would keep a large one out of every batch.
    */
   backlog: ReplicatedLog | undefined;
   /** Sequence number of the last message sent. */
@@ -98,7 +98,9 @@ export function assumeEntries(sender: Sender, news: readonly EntryRange[]): Send
 
 /** Replaces the assumed version with the peer's own, so that lost entries are sent again. */
 export function adoptVersion(sender: Sender, version: VersionVector): Sender {
-  return { ...sender, assumedVersion: version, entriesSeq: 0, hasMore: false };
+  const isBehind = sender.backlog && hasEntriesAfter(sender.backlog, version);
+  const backlog = isBehind ? sender.backlog : undefined;
+  return { ...sender, assumedVersion: version, entriesSeq: 0, hasMore: false, backlog };
 }
 
 /** Takes the entries for the next message. */
@@ -120,7 +122,7 @@ export function takeEntries(
       ...sender,
       assumedVersion,
       hasMore,
-      backlog: hasMore ? source : undefined,
+      backlog: hasMore ? source : backlog,
       entriesSeq: sender.sent + 1,
       entriesSentAt: keepsTimeout ? sender.entriesSentAt : now(),
     },
