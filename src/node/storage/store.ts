@@ -1,5 +1,6 @@
 import type { PersistedData } from '../api/events.ts';
 import type { Json } from '../wire/message.ts';
+import type { MapSnapshot } from './map-snapshot.ts';
 
 /** One atomic write. The snapshot and the records are serialized JSON. */
 export interface Batch {
@@ -7,6 +8,8 @@ export interface Batch {
   incarnation?: number;
   /** A snapshot that replaces all previously written data. */
   snapshot?: string;
+  /** An alternative to `snapshot` that isn't serialized yet. Only a store with `compact` gets one. */
+  mapSnapshot?: MapSnapshot;
   /**
    * Whether to preserve the old log next to the new one, because the snapshot conflicts with it.
    */

@@ -22,8 +22,16 @@ export const hasDroppedEntries = (log: ReplicatedLog): log is MapLog =>
 export const hasDroppedSince = (log: ReplicatedLog, earlier: ReplicatedLog): log is MapLog =>
   hasDroppedEntries(log) && log.dropped !== (earlier as MapLog).dropped;
 
+/** Returns a map's state. A store iterates over it, because `entries` is as large as the map. */
 export function getMapState(log: MapLog): MapState {
-  return { version: log.version(), entries: [...log.values.listEntries()] };
+  const { values } = log;
+  const state = {
+    version: log.version(),
+    get entries() {
+      return [...values.listEntries()];
+    },
+  };
+  return Object.defineProperty(state, Symbol.iterator, { value: () => values.listEntries() });
 }
 
 /** Merges a state. The origins that it doesn't advance keep their entries, which peers may need. */
