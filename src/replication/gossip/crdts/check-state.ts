@@ -9,9 +9,10 @@ import { ORIGIN_PATTERN } from './replicated-log.ts';
 
 /** Returns whether a value has the form of a complete state. */
 export function isMapState(value: unknown): value is MapState {
-  const { version, entries } = Object(value) as Partial<MapState>;
+  const { version, historyBytes = 0, entries } = Object(value) as Partial<MapState>;
   return (
     isVersionVector(version) &&
+    Number.isFinite(historyBytes) &&
     Array.isArray(entries) &&
     // Entries are dropped only after a write has replaced them, so the map has a key.
     entries.length > 0 &&

@@ -11,6 +11,8 @@ import { type MapLog, usesClock } from './replicated-values.ts';
  */
 export interface MapState {
   version: VersionVector;
+  /** The map's `weights.history`. */
+  historyBytes?: number | undefined;
   /** An entry for each key's winning write, in key order. */
   entries: readonly MapEntry[];
 }
@@ -27,6 +29,7 @@ export function getMapState(log: MapLog): MapState {
   const { values } = log;
   const state = {
     version: log.version(),
+    historyBytes: values.weights.history,
     get entries() {
       return [...values.listEntries()];
     },
@@ -35,8 +38,9 @@ export function getMapState(log: MapLog): MapState {
 }
 
 /** Merges a state. The origins that it doesn't advance keep their entries, which peers may need. */
-export function mergeMapState<L extends MapLog>(log: L, { version, entries }: MapState): L {
+export function mergeMapState<L extends MapLog>(log: L, state: MapState): L {
+  const { version, historyBytes = 0, entries } = state;
   const advanced = Object.entries(version).filter(([origin, count]) => count > log.count(origin));
-  const merged = log.withValues(log.values.mergeEntries(entries));
+  const merged = log.withValues(log.values.mergeEntries(entries, historyBytes));
   return merged.dropThrough(Object.fromEntries(advanced)) as L;
 }

@@ -30,6 +30,8 @@ const StatePart = Type.Object({
   total: Count,
   /** The state's version vector. Only the first part has it. */
   version: Type.Optional(recordOf(Count)),
+  /** The memory that the map's whole history would take. Only the first part has it. */
+  historyBytes: Type.Optional(Count),
   /** An entry for each key's winning write. */
   entries: Type.Array(StoredValue),
 });

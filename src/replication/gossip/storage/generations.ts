@@ -43,7 +43,7 @@ export function dropExpiredEntries<L extends MapLog>(
   log: L,
   generations: Generations,
 ): { log: L; generations: Generations } {
-  // After the first drop, the map needs room for a second copy. A map that is too large for that
+  // After the first drop, the map may need room for a second copy. A map that is too large for that
   // keeps its history until it shrinks.
   const isTooLarge = log.dropped.size === 0 && 2 * log.values.weights.current > generations.limit;
   if (!generations.expired || isTooLarge) return { log, generations };

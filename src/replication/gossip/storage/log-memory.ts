@@ -5,6 +5,7 @@ import type { EntryRange, Origin, ReplicatedLog, VersionVector } from '../crdts/
 import { hasDroppedEntries } from '../crdts/map-state.ts';
 import type { MapLog } from '../crdts/replicated-values.ts';
 import { estimateBytes } from '../crdts/estimate-bytes.ts';
+import { toHistoryBytes } from '../crdts/weights.ts';
 import { getLogLimit } from './log-limit.ts';
 import type { LogStorage, Update } from './log-storage.ts';
 
@@ -30,6 +31,12 @@ type MemoryUpdate = Update<LogStorage & LogMemory>;
 /** The fraction of the limit at which a warning is logged. */
 const WARNING_THRESHOLD = 0.8;
 
+/**
+ * The fraction of the limit up to which a full map accepts overwrites. A snapshot holds the values
+ * that they replace, which can exhaust the heap of a larger map.
+ */
+const MAX_OVERWRITABLE_FRACTION = 2 / 3;
+
 /** The approximate memory of an entry's or a key's place in the value. */
 const SLOT_BYTES = 220;
 
@@ -49,22 +56,26 @@ function estimateEntry({ values }: EntryLog<any>, entry: Json): number {
 function estimateLog({ generations }: LogOwner, log: ReplicatedLog, entryBytes: number): number {
   // A map that keeps its history can still get a state, from its disk or from a peer.
   if (!generations) return entryBytes + (hasDroppedEntries(log) ? log.values.weights.current : 0);
-  const { current, replaced } = (log as MapLog).values.weights;
-  // Storing or receiving a state needs a second copy, which also leaves room for two generations.
-  if (hasDroppedEntries(log)) return 2 * current;
+  const { current, replaced, history } = (log as MapLog).values.weights;
+  // Receiving a state needs a second copy, which also leaves room for two generations. Dropping a
+  // short history must not leave less room than keeping it would.
+  if (hasDroppedEntries(log)) return Math.min(2 * current, history);
   // No read serializes a replaced value.
   return entryBytes - replaced / 2;
 }
 
 /**
- * Returns whether a new entry would raise `estimateLog`. A trial merge would make the next merge copy
- * the origin's entries.
+ * Returns whether a full log has no room for an entry. It weighs the entry, because a trial merge
+ * would make the next merge copy the origin's entries.
  */
-function raisesEstimate({ generations, latestLog }: LogOwner, entry: Json): boolean {
-  if (!generations) return true;
-  const log = latestLog as MapLog;
+function needsMoreMemory(node: LogOwner, entry: Json): boolean {
+  if (!node.generations) return true;
+  const log = node.latestLog as MapLog;
   const { added, replaced } = log.values.weighEntry(entry as MapEntry);
-  return log.dropped.size > 0 ? added > replaced : estimateEntry(log, entry) > replaced / 2;
+  const liveBytes = toHistoryBytes(log.values.weights.current, log.values.keyCount);
+  const canOverwrite =
+    log.dropped.size > 0 && liveBytes <= MAX_OVERWRITABLE_FRACTION * getLogLimit(node);
+  return canOverwrite ? added > replaced : estimateEntry(log, entry) > replaced / 2;
 }
 
 /** Makes the first estimate, for the log that the node has restored. */
@@ -158,7 +169,7 @@ function addAnnounced({ announced = {}, latestLog }: LogOwner, has: VersionVecto
 export function checkLogMemory(node: LogOwner, entry: Json): void {
   const { expectedLogBytes } = node;
   if (expectedLogBytes === undefined || expectedLogBytes < getLogLimit(node)) return;
-  if (!raisesEstimate(node, entry)) return;
+  if (!needsMoreMemory(node, entry)) return;
   const text = `Change rejected because the log has reached ${formatLimit(getLogLimit(node))}. ${ADVICE}`;
   throw new RpcError('abort', text);
 }

@@ -12,6 +12,7 @@ export interface StagedState {
   id: string;
   src: EndpointId;
   version: VersionVector;
+  historyBytes: number | undefined;
   total: number;
   /** The entries that have arrived, or `undefined` if the state is merged and awaits its sync. */
   entries: List<Json> | undefined;
@@ -55,12 +56,12 @@ export function getMapStatus(context: Stager, peer: EndpointId): MapStatus | und
 export function stagePart(context: Stager, src: EndpointId, part: StatePart) {
   const { usesClock, staged, log, now } = context;
   if (!usesClock || isBusy(context, src)) return undefined;
-  const { id, first, total, version, entries } = part;
+  const { id, first, total, version, historyBytes, entries } = part;
   const progressedAt = now();
   if (staged?.id === id) {
     if (staged.entries?.length !== first || staged.total !== total) return undefined;
     return { ...staged, entries: staged.entries.appendAll(entries), progressedAt };
   }
   if (first > 0 || !version || covers(log, version)) return undefined;
-  return { id, src, version, total, entries: List.of(entries), progressedAt };
+  return { id, src, version, historyBytes, total, entries: List.of(entries), progressedAt };
 }

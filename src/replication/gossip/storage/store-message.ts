@@ -83,7 +83,8 @@ function addPart(node: StoringNode, src: EndpointId, part: StatePart): Addition 
   if (!staged) return NO_ADDITION;
   if (staged.entries.length < staged.total) return { ...NO_ADDITION, changes: { staged } };
 
-  const state = { version: staged.version, entries: staged.entries.toJSON() };
+  const { version, historyBytes } = staged;
+  const state = { version, historyBytes, entries: staged.entries.toJSON() };
   if (state.entries.length > staged.total || !isMapState(state)) return 'damaged';
   const storage = node as LogStorage as LogStorage<MapLog>;
   const { changes, emitted } = appendMapState(storage, state, node.origin);
@@ -91,7 +92,7 @@ function addPart(node: StoringNode, src: EndpointId, part: StatePart): Addition 
     changes: { ...changes, staged: node.hasDisk ? { ...staged, entries: undefined } : undefined },
     emitted,
     ranges: [],
-    origins: Object.keys(state.version),
+    origins: Object.keys(version),
   };
 }
 

@@ -1,0 +1,106 @@
+import { expect, it } from '@jest/globals';
+import {
+  defineReplicated,
+  Json,
+  lastWriterWins,
+  type ReplicatedValue,
+  request,
+} from 'maelstate/gossip';
+import fc from '../../../support/fast-check.ts';
+import { GossipCluster } from '../../../support/gossip/cluster.ts';
+import { runs } from '../../../support/runs.ts';
+
+/** A cluster may use half of this memory for its log. */
+const MEMORY_BYTES = 2e6;
+/** A value of this length takes a hundredth of the log's limit. */
+const PERCENT_LENGTH = 4700;
+
+const map = lastWriterWins<Json>();
+
+function startCluster(value: ReplicatedValue<any, any> = map) {
+  const node = defineReplicated({
+    requests: { put: request({ change: Json }) },
+    value,
+    answer: { put: (_, { change }) => ({ change, reply: {} }) },
+  });
+  const options = { nodeCount: 2, hasDisks: true, isService: true, memoryLimit: MEMORY_BYTES };
+  const cluster = new GossipCluster(node, options);
+  cluster.start(0);
+  let writer = 0;
+  function put(change: object): boolean {
+    let isAccepted = false;
+    cluster.ask(writer, { type: 'put', change }, ({ type }) => (isAccepted = type === 'put_ok'));
+    cluster.run(5);
+    return isAccepted;
+  }
+  const putText = (key: number | string, length = PERCENT_LENGTH) =>
+    put({ [key]: 'x'.repeat(length) });
+  return {
+    put,
+    putText,
+    hasDropped: () => cluster.hosts[writer]!.snapshot !== undefined,
+    overwrite(count: number) {
+      for (let index = 0; index < count; index++) putText('busy');
+    },
+    fill() {
+      let count = 0;
+      while (putText(count)) count++;
+      return count;
+    },
+    restart: () => cluster.start(writer),
+    /** Moves the map to the other node, which starts with an empty disk. */
+    move() {
+      cluster.start(1 - writer);
+      cluster.run(5000);
+      cluster.erase(writer);
+      writer = 1 - writer;
+    },
+  };
+}
+
+const anyStep = fc.record({
+  event: fc.constantFrom(undefined, 'restart' as const, 'move' as const),
+  keyCount: fc.constantFrom(1, 3, 50),
+  length: fc.constantFrom(1, 100, 3000),
+  isOverwrite: fc.boolean(),
+});
+
+// A map with its own function keeps every entry, as every map of `3c8b9a11` does.
+it('a map that drops its history accepts every change that fits with the whole history', () => {
+  const property = fc.property(fc.array(anyStep, { minLength: 1, maxLength: 4 }), (steps) => {
+    const dropping = startCluster();
+    const keeping = startCluster({ ...map, valueOf: map.valueOf.bind(map) });
+    for (const cluster of [dropping, keeping]) cluster.overwrite(30);
+    expect([dropping.hasDropped(), keeping.hasDropped()]).toEqual([true, false]);
+    for (let index = 0; ; index++) {
+      const { event, keyCount, length, isOverwrite } = steps[index % steps.length]!;
+      if (event && index < steps.length) dropping[event]();
+      const keys = Array.from({ length: keyCount }, (_, key) => `${isOverwrite || index}/${key}`);
+      const change = Object.fromEntries(keys.map((key) => [key, 'x'.repeat(length)]));
+      if (!keeping.put(change)) return;
+      expect(dropping.put(change)).toBe(true);
+    }
+  });
+  fc.assert(property, { numRuns: runs(8, 300) });
+});
+
+it.each(['restart', 'move'] as const)(
+  'a map with a long history leaves room for a second copy, also after a %s',
+  (event) => {
+    const cluster = startCluster();
+    cluster.overwrite(200);
+    cluster[event]();
+    expect(cluster.fill()).toBe(50);
+  },
+);
+
+it.each([
+  [40, true],
+  [28, false],
+])('a full map whose history took %d percent of the limit accepts overwrites: %s', (count, can) => {
+  const cluster = startCluster();
+  cluster.overwrite(count);
+  cluster.fill();
+  const results = [cluster.hasDropped(), cluster.putText(0), cluster.putText(1, 10)];
+  expect(results).toEqual([true, can, true]);
+});
