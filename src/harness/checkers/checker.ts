@@ -134,3 +134,7 @@ export interface Verdict {
   /** `null` if the test is valid. */
   reason: string | null;
 }
+
+/** Returns a run's worst latency, unless a value was lost, which has no latency. */
+export const getWorstLatency = ({ slowest, workload }: Results): WorstLatency | undefined =>
+  workload['lost-count'] ? undefined : slowest;

@@ -27,6 +27,9 @@ export async function loadBuild(root: string) {
   const { findChallenge } = await load('harness/challenges/challenges.ts');
   const { addExploredRun, emptyExploration } = await load('harness/fuzzer/exploration.ts');
   const { formatExplorationRows } = await load('cli/terminal/describe-exploration.ts');
+  const { getWorstLatency = ({ slowest }: any) => slowest } = await load(
+    'harness/checkers/checker.ts',
+  );
   let recipe: Recipe;
   const program = toNodeDefinition(createFaultyNode(await load('index.ts'), () => recipe)).create(
     {},
@@ -61,7 +64,7 @@ export async function loadBuild(root: string) {
     const exploration = addExploredRun(emptyExploration, {
       seed,
       'valid?': results['strictly-valid?'],
-      slowest: results.slowest,
+      slowest: getWorstLatency(results),
       messagesPerOperation: results.net?.servers['msgs-per-op'] ?? 0,
     });
     return formatExplorationRows(exploration, 1).map(([, text]: string[]) => text);

@@ -126,8 +126,8 @@ export class SetChecker implements Checker {
       ['values', describeValues(classes, status, hasAllNodes)],
     ];
     // If values are lost, the latencies omit them, and time others until the last read.
-    const isTimed = latencies !== undefined && lost.length === 0;
-    if (isTimed) summary.push([STALENESS_LABEL, describeLatencies(latencies)]);
+    if (latencies && lost.length === 0)
+      summary.push([STALENESS_LABEL, describeLatencies(latencies)]);
     return {
       findings: [
         this.#reportLost(classes, status),
@@ -144,7 +144,7 @@ export class SetChecker implements Checker {
       success: this.#describeSuccess(classes, nodes),
       figures: buildFigures(classes, latencies),
       summary,
-      ...(isTimed && { slowest: { ms: latencies['1'] as number, what: STABLE_LATENCY_LABEL } }),
+      ...(latencies && { slowest: { ms: latencies['1'] as number, what: STABLE_LATENCY_LABEL } }),
     };
   }
 

@@ -1,5 +1,5 @@
 import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
-import type { Results } from '../../checkers/checker.ts';
+import { getWorstLatency, type Results } from '../../checkers/checker.ts';
 import type { Evidence } from '../../checkers/finding.ts';
 import { hasType } from '../../checkers/finding-types.ts';
 import type { StaleValue } from '../../checkers/workloads/set-checker.ts';
@@ -121,8 +121,9 @@ export function recordValues(
 }
 
 /** Returns the value that reads omitted for the longest time, unless a value was lost. */
-export function findSlowestValue({ slowest, workload }: Results): unknown {
-  const stale = slowest && (workload['worst-stale'] as StaleValue[] | undefined);
+export function findSlowestValue(results: Results): unknown {
+  const stale =
+    getWorstLatency(results) && (results.workload['worst-stale'] as StaleValue[] | undefined);
   return stale?.[0]?.element;
 }
 

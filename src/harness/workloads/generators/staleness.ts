@@ -26,8 +26,7 @@ export function limitStaleness(checker: Checker, { maxStaleness }: Settings): Ch
   return Object.assign(checker, {
     conclude(...args: Parameters<Checker['conclude']>) {
       const result = conclude(...args);
-      // `slowest` is absent if a value was lost, but the limit still applies to the others.
-      const ms: number = Object(result.figures?.['stable-latencies'])['1'] ?? 0;
+      const ms = result.slowest?.ms ?? 0;
       const stale = new Suspicion('stale', 'Reads were stale for longer than the allowed time.');
       const sentence = `A value was missing from reads for ${ms} ms, which exceeds the --max-staleness limit of ${String(maxStaleness)} ms`;
       if (ms > Number(maxStaleness)) stale.add({ ms }, sentence);
