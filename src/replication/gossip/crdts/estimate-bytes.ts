@@ -13,8 +13,12 @@ export function estimateBytes(given: unknown, copies: number): number {
     return BYTES.primitive + copies * value.length * (/[\u0100-\uffff]/.test(value) ? 2 : 1);
   if (typeof value === 'number' && String(value).length > 4) return BYTES.primitive;
   if (typeof value !== 'object' || value === null) return BYTES.shortPrimitive;
-  const parts: unknown[] = Array.isArray(value) ? value : Object.entries(value).flat();
-  return parts.reduce((sum: number, part) => sum + estimateBytes(part, copies), BYTES.object);
+  if (Array.isArray(value))
+    return value.reduce((sum: number, item) => sum + estimateBytes(item, copies), BYTES.object);
+  let bytes = BYTES.object;
+  for (const name of Object.keys(value))
+    bytes += estimateBytes(name, copies) + estimateBytes(Reflect.get(value, name), copies);
+  return bytes;
 }
 
 const hasToJson = (value: unknown): value is { toJSON(): unknown } =>
