@@ -8,8 +8,8 @@ export interface Weights {
   /** All writes that have been replaced, or that lost on arrival. It only grows. */
   replaced: number;
   /**
-   * The least that a service would estimate for the log if it had dropped nothing. A map's state
-   * carries this number, so it survives a restart.
+   * A lower bound for all entries, including dropped ones. A map's state carries this number, so it
+   * survives a restart.
    */
   history: number;
 }

@@ -57,8 +57,8 @@ function estimateLog({ generations }: LogOwner, log: ReplicatedLog, entryBytes: 
   // A map that keeps its history can still get a state, from its disk or from a peer.
   if (!generations) return entryBytes + (hasDroppedEntries(log) ? log.values.weights.current : 0);
   const { current, replaced, history } = (log as MapLog).values.weights;
-  // Receiving a state needs a second copy, which also leaves room for two generations. Dropping a
-  // short history must not leave less room than keeping it would.
+  // Receiving a state needs a second copy, which also leaves room for two generations. Earlier
+  // releases count the whole history, so a higher estimate would reject changes that they accept.
   if (hasDroppedEntries(log)) return Math.min(2 * current, history);
   // No read serializes a replaced value.
   return entryBytes - replaced / 2;
