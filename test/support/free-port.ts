@@ -14,7 +14,7 @@ export async function findFreePort(): Promise<number> {
 const usedPorts = new Set<number>();
 
 /**
- * Returns a free port below those that the system assigns, so that no other connection takes it while
+ * Returns a free port below the range that the system assigns, so that no connection takes it while
  * a process is starting.
  */
 export async function findUnassignedPort(): Promise<number> {

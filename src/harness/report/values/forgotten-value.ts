@@ -54,7 +54,7 @@ export function findForgottenValue(
   return { ...first, received };
 }
 
-/** States when a node stopped returning a value, and the messages that it received meanwhile. */
+/** States when a node stopped returning a value, and what it received in the meantime. */
 export function describeForgottenValue(forgotten: ForgottenValue, valueText: string): string {
   const { node, wasReturned, from, to, received } = forgotten;
   const shown = `${node} ${wasReturned ? 'returned' : 'acknowledged'} value ${valueText} at ${formatReportTime(from)}`;
