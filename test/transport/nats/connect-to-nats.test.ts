@@ -1,3 +1,4 @@
+import { pbkdf2 } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -5,6 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import { connectToNats } from '../../../src/transport/nats/connect-to-nats.ts';
+
+const TLS_GREETING = 'INFO {"version":"2.9.0","proto":1,"tls_required":true}\r\n';
 
 const directory = mkdtempSync(join(tmpdir(), 'connect-'));
 const originalEnv = { ...process.env };
@@ -36,4 +39,24 @@ test.each([
 test("can't be retried if the server speaks another protocol", async () => {
   const error = await connectTo((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
   expect(error).toMatchObject({ isRetryable: false });
+});
+
+test('survives a reset before the TLS handshake while the thread pool is busy', async () => {
+  process.env['NATS_CA'] = join(directory, 'ca.pem');
+  writeFileSync(process.env['NATS_CA'], 'not needed before the handshake');
+  const error = await connectTo((socket) => {
+    for (let count = 0; count < 4; count++) pbkdf2('a', 'b', 3e5, 32, 'sha256', () => {});
+    socket.write(TLS_GREETING);
+    setTimeout(() => socket.resetAndDestroy(), 20);
+  });
+  expect(error.message).toMatch('ECONNRESET');
+});
+
+test('names a certificate file that is missing', async () => {
+  process.env['NATS_CA'] = join(directory, 'missing.pem');
+  const error = await connectTo((socket) => socket.write(TLS_GREETING));
+  expect(error).toMatchObject({
+    isRetryable: false,
+    message: expect.stringMatching('missing.pem'),
+  });
 });
