@@ -31,6 +31,8 @@ interface Announcement {
 export const generateNodeId = (): EndpointId =>
   `${Date.now().toString(36).padStart(9, '0')}-${randomBytes(3).toString('hex')}`;
 
+export const getMembersSubject = (cluster: string) => `maelstate.${cluster}.all.members`;
+
 interface MembershipOptions {
   id: EndpointId;
   kind: string;
@@ -58,7 +60,7 @@ export class OpenMembership {
   /** Starts listening. Call this before requesting the reports, so that no change is missed. */
   constructor(wire: NatsTransport, options: MembershipOptions) {
     this.#wire = wire;
-    this.#subject = `maelstate.${wire.cluster}.all.members`;
+    this.#subject = getMembersSubject(wire.cluster);
     this.#options = options;
     wire.listen(this.#subject, (message) => this.#receive(Object(message)));
   }

@@ -7,6 +7,6 @@ it('a new process asks again if every peer that responds is itself behind', asyn
   const rounds = [[behind], [behind, holder]];
   const requestMany = async () => rounds.shift()!.map((report) => ({ json: () => report }));
   const wire = { cluster: 'app', connection: { requestMany } };
-  const reports = await readPeerReports(wire as never, false, new AbortController().signal);
+  const reports = await readPeerReports(wire as never, new AbortController().signal);
   expect(reports.map(({ node }) => node).toSorted()).toEqual(['a', 'b']);
 });
