@@ -75,6 +75,20 @@ describeOnNats('NodeLock', () => {
     expect(reasons.join()).toMatch(/started at the same time/);
   });
 
+  test('ignores the announcement of an earlier holder that has exited', async () => {
+    const open = () => NatsTransport.connect(server.url, 'late', 'n0', () => {});
+    const [transport, other] = await Promise.all([open(), open()]);
+    const lock = new NodeLock(transport, 'n0', () => {});
+    const replacements: string[] = [];
+    lock.onReplaced = (text) => replacements.push(text);
+    await lock.acquire();
+    other.connection.publish('maelstate.late.n0.claim', 'held since 1 by a predecessor');
+    await other.close();
+    for (let count = 0; count < 2; count++) await transport.connection.flush();
+    await transport.close();
+    expect(replacements).toEqual([]);
+  });
+
   test('after a takeover, yields only to a process that took over later', async () => {
     const subject = 'maelstate.takeover.n0';
     const open = () => NatsTransport.connect(server.url, 'takeover', 'n0', () => {});
