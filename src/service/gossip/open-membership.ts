@@ -100,6 +100,12 @@ export class OpenMembership {
     this.#publish();
   }
 
+  /** Announces this process after an outage, in which the members' announcements were lost too. */
+  rejoin(): void {
+    for (const id of this.#silentIntervals.keys()) this.#silentIntervals.set(id, 0);
+    if (this.#timer) this.announce();
+  }
+
   /** Tells the members that this process has stopped. */
   leave(): void {
     this.#hasLeft = true;

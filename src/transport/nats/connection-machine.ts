@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PermissionViolationError, Status } from '@nats-io/transport-node';
 import {
   assertEvent,
@@ -13,6 +12,7 @@ import type { Log } from '../../node/api/log.ts';
 import { MAX_MISSED_PINGS, RECONNECT_DELAY_MS } from './connect-to-nats.ts';
 import type { NatsTransport, TransportOptions } from './nats-transport.ts';
 import { NodeConflictError } from './node-lock.ts';
+import { waitForServer } from './probe-subject.ts';
 
 /** With these options, the client never gives up on a connection. It leaves that to this machine. */
 export const SUPERVISED_CONNECTION: TransportOptions = {
@@ -40,8 +40,6 @@ export interface ConnectionInput {
   announcementSubject: string;
   /** Whether an earlier attempt to connect has failed. */
   hadOutage: boolean;
-  /** Until the node has started, a denial fails the start instead of being an outage. */
-  hasStarted(): boolean;
   /**
    * Makes sure that no other process has taken the node's ID during an outage.
    *
@@ -54,7 +52,12 @@ export interface ConnectionInput {
   log: Log;
 }
 
+/** The client's status events, and the start of the node. */
+type ConnectionEvent = Status | { type: 'node.starting' };
+
 interface ConnectionContext extends ConnectionInput {
+  /** Until the node has started, a denial fails the start instead of being an outage. */
+  hasStarted: boolean;
   maxMissedPings: number;
   /** The number of consecutive pings that got a response before the next ping. */
   promptPings: number;
@@ -65,20 +68,20 @@ interface ConnectionContext extends ConnectionInput {
 }
 
 /** Returns the error of a denied operation. The client is loaded lazily, so its classes aren't available. */
-function getDenial(event: Status): PermissionViolationError | undefined {
+function getDenial(event: ConnectionEvent): PermissionViolationError | undefined {
   const isDenial = event.type === 'error' && event.error.name === 'PermissionViolationError';
   return isDenial ? (event.error as PermissionViolationError) : undefined;
 }
 
-function isVitalDenial(context: ConnectionContext, event: Status): boolean {
+function isVitalDenial(context: ConnectionContext, event: ConnectionEvent): boolean {
   const denial = getDenial(event);
-  if (!denial || !context.hasStarted()) return false;
+  if (!denial || !context.hasStarted) return false;
   return denial.operation === 'subscription'
     ? context.vitalSubscriptions.includes(denial.subject)
     : context.announcementSubject === denial.subject;
 }
 
-function describeOutage({ wire }: ConnectionContext, event: Status): string {
+function describeOutage({ wire }: ConnectionContext, event: ConnectionEvent): string {
   const denial = getDenial(event);
   if (denial) return `no permission for ${denial.subject}`;
   const server = event.type === 'disconnect' ? event.server : wire.connection.getServer();
@@ -89,10 +92,8 @@ function describeOutage({ wire }: ConnectionContext, event: Status): string {
 async function verify(context: ConnectionContext, signal: AbortSignal): Promise<void> {
   const { connection } = context.wire;
   connection.publish(context.announcementSubject); // Nodes ignore an empty message.
-  await connection.flush();
-  // A denial precedes the server's confirmation, and aborts the signal once its status is processed.
-  await nextTurn();
-  signal.throwIfAborted();
+  await waitForServer(connection);
+  signal.throwIfAborted(); // A denial has ended this attempt.
   await context.reclaimId(signal);
 }
 
@@ -100,12 +101,12 @@ async function verify(context: ConnectionContext, signal: AbortSignal): Promise<
  * Turns every failure of a gossip node's connection into an outage, and ends that outage when NATS
  * works again. It never gives up, because the node can hold the only copy of its data.
  *
- * The events are the client's status events. The transport is open only in the state `open`.
+ * The transport is open only in the state `open`.
  */
 export const connectionMachine = setup({
   types: {
     context: {} as ConnectionContext,
-    events: {} as Status,
+    events: {} as ConnectionEvent,
     input: {} as ConnectionInput,
     tags: {} as 'settled',
   },
@@ -137,6 +138,7 @@ export const connectionMachine = setup({
     },
     reportConflict: ({ context, event }) =>
       'error' in event && context.onConflict(event.error.message),
+    markStarted: assign({ hasStarted: true }),
     endOutage: assign({ hadOutage: true, loggedErrors: [] }),
     handleError: enqueueActions(({ context, event, enqueue }) => {
       assertEvent(event, 'error');
@@ -169,6 +171,7 @@ export const connectionMachine = setup({
   id: 'connection',
   context: ({ input }) => ({
     ...input,
+    hasStarted: false,
     maxMissedPings: MAX_MISSED_PINGS,
     promptPings: 0,
     deniedSubjects: [],
@@ -186,6 +189,7 @@ export const connectionMachine = setup({
           initial: 'open',
           on: {
             error: { guard: 'isVitalDenial', target: '.denied', actions: 'handleError' },
+            'node.starting': { actions: ['markStarted', 'resubscribe'] },
             ping: [
               { guard: 'missedTooManyPings', target: 'draining', actions: 'allowMoreMissedPings' },
               { actions: ['countPing', 'resubscribe'] },

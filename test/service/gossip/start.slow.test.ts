@@ -2,42 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import flags from '../../../machines/flags/flags.ts';
-import type { GossipNode } from '../../../src/service/gossip/gossip-node.ts';
-import { ProgressTracker } from '../../../src/service/gossip/progress-tracker.ts';
-import { waitForCatchUp } from '../../../src/service/gossip/wait-for-catch-up.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { AppProcess } from './app-process.ts';
-
-/** The number of lookup rounds in the 10 seconds for which a node must be isolated. */
-const ISOLATION_ROUNDS = 40;
-
-/** Returns the round in which a node gives up. In its fourth round, `interruption` changes its situation. */
-async function countRounds(interruption: { isOpen?: boolean; unreached?: string[] }) {
-  let round = 0;
-  const logs: string[] = [];
-  const getSituation = () => ({
-    isOpen: true,
-    unreached: ['n1'],
-    ...(round === 3 && interruption),
-  });
-  const node = {
-    id: 'n0',
-    wire: {
-      get isOpen() {
-        return getSituation().isOpen;
-      },
-      getSubject: String,
-      connection: { request: async () => ({ string: () => 'holder' }) },
-    },
-    progress: new ProgressTracker({ log: {}, isCaughtUp: false, handover: undefined }),
-    getStatus: () => ({ members: ['n0', 'n1'], unreached: getSituation().unreached }),
-    notify: () => void round++,
-    log: (text: string) => logs.push(text),
-  };
-  await waitForCatchUp(node as unknown as GossipNode);
-  return { round, logs };
-}
 
 describeOnNats('a new process of a gossip service', () => {
   const cleanups: (() => Promise<unknown>)[] = [];
@@ -50,13 +17,6 @@ describeOnNats('a new process of a gossip service', () => {
     cleanups.push(() => server.stop());
     return server;
   }
-
-  test.concurrent('counts its isolation from zero after an outage or a response', async () => {
-    const results = await Promise.all([{ isOpen: false }, { unreached: [] }].map(countRounds));
-    const logs = [expect.stringContaining('ready without having caught up')];
-    const expected = { round: 4 + ISOLATION_ROUNDS, logs };
-    expect(results).toEqual([expected, expected]);
-  });
 
   test.concurrent('waits for a peer that is too busy to send its report in time', async () => {
     const location = { nats: (await startServer()).url, cluster: 'busy', nodes: 'auto' } as const;

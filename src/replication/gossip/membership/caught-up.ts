@@ -1,13 +1,15 @@
-import type { NodeInput } from 'maelstate';
+import type { NodeInput, SourcesChangedEvent } from 'maelstate';
 import { covers } from '../crdts/replicated-log.ts';
 import type { Incoming } from '../protocol/messages.ts';
 import type { LogStorage } from '../storage/log-storage.ts';
-import type { Routes } from '../routing/plan-routes.ts';
+import type { Peer, Routes } from '../routing/plan-routes.ts';
 
 /** The state with which a service's node finds out that its reads are complete. */
 export interface FirstSync {
-  /** Set from the start until the synced log covers the version of any peer. */
+  /** Set from the start until the synced log covers the version of a peer that counts. */
   isCatchingUp?: boolean;
+  /** The peers that count. Unless this is set, every peer does. */
+  sources?: SourcesChangedEvent['sources'];
 }
 
 /**
@@ -22,9 +24,17 @@ export function forgetReplacedVersion(
   return { peers: peers.map((peer) => (peer.id === src ? { ...peer, version: undefined } : peer)) };
 }
 
+/** Returns whether a peer's vector counts. It doesn't if it is from a time when the peer was behind. */
+export function hasUsableVersion({ sources }: FirstSync, { id, version }: Peer): boolean {
+  if (!version || !sources) return version !== undefined;
+  const entries = Object.values(version).reduce((sum, count) => sum + count, 0);
+  return Object.hasOwn(sources, id) && entries >= sources[id]!;
+}
+
 /** Returns whether the node was waiting for entries, and no longer has to. */
 export function hasJustCaughtUp(context: FirstSync & LogStorage & Routes & NodeInput): boolean {
-  const { isCatchingUp, nodeIds, peers, log } = context;
+  const { isCatchingUp, sources, nodeIds, peers, log } = context;
   if (!isCatchingUp) return false;
-  return nodeIds.length === 1 || peers.some(({ version }) => version && covers(log, version));
+  if (nodeIds.length === 1) return !sources;
+  return peers.some((peer) => hasUsableVersion(context, peer) && covers(log, peer.version!));
 }
