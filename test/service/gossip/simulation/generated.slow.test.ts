@@ -1,0 +1,52 @@
+import { describe, expect, test } from '@jest/globals';
+import { findRelease } from '../../../support/releases.ts';
+import { runs } from '../../../support/runs.ts';
+import { Build, SMALL_BATCHES } from './sandbox.ts';
+import { Scenario } from './scenario.ts';
+import { SERVER_FAULTS } from './simulated-nats.ts';
+
+// To follow one scenario: VERBOSE=1 SEED=7 npm run jest -- simulation/generated.slow -t 'seed 7$'
+const firstSeed = Number(process.env['SEED'] ?? 1);
+const seeds = Array.from({ length: runs(25, 500) }, (_, index) => firstSeed + index);
+
+describe('gossip services under random faults, in simulated time', () => {
+  const build = new Build(undefined, SMALL_BATCHES);
+  const steps = new Set<string>();
+
+  test.each(seeds)(
+    'keep running, and are ready only with their data, with seed %i',
+    async (seed) => {
+      const scenario = await Scenario.run(build, seed);
+      for (const step of scenario.steps) steps.add(step);
+      expect(Object.fromEntries(scenario.oracle.problems)).toEqual({});
+    },
+  );
+
+  test('had every kind of step', () => {
+    const kinds = [
+      'join',
+      'restart',
+      'stop',
+      'kill',
+      'pause',
+      'cut',
+      'freeze',
+      'throttle',
+      'state transfer',
+    ];
+    expect([...kinds, ...SERVER_FAULTS].filter((kind) => !steps.has(kind))).toEqual([]);
+  });
+});
+
+const earlier = findRelease('e7139343');
+
+(earlier ? describe : describe.skip)('the generated test', () => {
+  test('finds that an earlier release breaks both rules', async () => {
+    const build = new Build(earlier, SMALL_BATCHES);
+    const unbroken = new Set(['NATS never stops a node', 'ready means data']);
+    for (let seed = 1; seed <= 200 && unbroken.size > 0; seed++)
+      for (const rule of (await Scenario.run(build, seed)).oracle.problems.keys())
+        unbroken.delete(rule);
+    expect([...unbroken]).toEqual([]);
+  });
+});

@@ -1,0 +1,120 @@
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { Build, SMALL_BATCHES } from './sandbox.ts';
+import type { ProcessOptions, SimulatedProcess } from './simulated-process.ts';
+import { World } from './world.ts';
+
+const build = new Build(undefined, SMALL_BATCHES);
+let world: World;
+beforeEach(() => void (world = new World(build)));
+afterEach(() => world.end());
+
+const IDS = ['n0', 'n1', 'n2'];
+const KEY_COUNT = 200;
+
+/** Returns what a process has when it first becomes ready, and whether it has warned. */
+async function whenReady(process: SimulatedProcess) {
+  await world.waitUntil(
+    async () => process.service && !(await process.getStatus()).gossip.isBehind,
+  );
+  const hasData = (await process.readKeys()).length === KEY_COUNT;
+  expect(await process.isReady()).toBe(true);
+  return { hasData, hasWarned: process.grep(/without having caught up/).length > 0 };
+}
+
+const COMPLETE = { hasData: true, hasWarned: false };
+const GAVE_UP = { hasData: false, hasWarned: true };
+
+describe.each(['open', 'fixed'])('a new process with %s membership', (membership) => {
+  let source: SimulatedProcess;
+
+  function start(options?: ProcessOptions) {
+    const serve = membership === 'open' ? {} : { id: IDS[world.processes.length]!, nodes: IDS };
+    return world.start({ serve, ...options });
+  }
+
+  // Each transfer from the source takes about 4 seconds.
+  beforeEach(async () => {
+    source = start({ bytesPerMs: 50 });
+    await world.scheduler.settle(source.started);
+    for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
+    await world.run(30_000);
+  });
+
+  test("doesn't catch up with another new process while their source reconnects", async () => {
+    const [first, second] = [start(), start()];
+    await world.run(1000);
+    source.cut();
+    world.scheduler.after(5000, () => (source.isCut = false));
+    expect([await whenReady(first), await whenReady(second)]).toEqual([COMPLETE, COMPLETE]);
+  });
+
+  test('catches up through a new hub whose clock is behind', async () => {
+    const [first, second] = [start({ skewMs: -1e6 }), start()];
+    expect([await whenReady(second), await whenReady(first)]).toEqual([COMPLETE, COMPLETE]);
+  });
+
+  test('finds a peer whose round trip exceeds the first timeout', async () => {
+    expect(await whenReady(start({ latencyMs: 400 }))).toEqual(COMPLETE);
+  });
+
+  test('waits for a peer that is silent for longer than the start waits', async () => {
+    source.pause();
+    world.scheduler.after(12_000, () => source.resume());
+    expect(await whenReady(start())).toEqual(COMPLETE);
+  });
+
+  test('finds its peer after a long pause of its own', async () => {
+    const process = start({ latencyMs: 10 });
+    await world.waitUntil(() => world.nats.countSubscriptions(process) > 0);
+    process.pause();
+    await world.run(8000);
+    process.resume();
+    expect(await whenReady(process)).toEqual(COMPLETE);
+  });
+
+  test('gives up 10 seconds after its last source has died', async () => {
+    const process = start();
+    await world.run(1000);
+    source.kill();
+    const waitedMs = await world.waitUntil(() => process.grep(/without having/).length);
+    expect(Math.round(waitedMs / 1000)).toBe(10);
+    expect(await whenReady(process)).toEqual(GAVE_UP);
+  });
+
+  test('counts those seconds from zero after an outage', async () => {
+    const process = start();
+    await world.run(1000);
+    source.kill();
+    await world.run(8000);
+    world.nats.fail('stopped');
+    await world.run(60_000);
+    world.nats.recover();
+    expect(await world.waitUntil(() => process.grep(/without having/).length)).toBeGreaterThan(
+      9500,
+    );
+  });
+
+  test('gives up on a connected peer that has never responded', async () => {
+    source.pause();
+    expect(await whenReady(start())).toEqual(GAVE_UP);
+  });
+
+  test("doesn't take a process that has given up for a source", async () => {
+    const first = start();
+    await world.run(500);
+    source.pause();
+    world.scheduler.after(19_000, () => source.resume());
+    const second = start();
+    expect([await whenReady(second), await whenReady(first)]).toEqual([GAVE_UP, COMPLETE]);
+  });
+});
+
+test('a new process warns if it forgets its only source', async () => {
+  const source = await world.join({ bytesPerMs: 50 });
+  for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
+  await world.run(1000);
+  const process = world.start();
+  await world.run(1000);
+  source.pause();
+  expect(await whenReady(process)).toEqual(GAVE_UP);
+});

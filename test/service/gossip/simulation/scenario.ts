@@ -1,0 +1,421 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Facts, type Observed, Oracle } from './oracle.ts';
+import { createRandom, type Random } from './random.ts';
+import type { Build } from './sandbox.ts';
+import { SERVER_FAULTS } from './simulated-nats.ts';
+import type { SimulatedProcess } from './simulated-process.ts';
+import { World } from './world.ts';
+
+const IDS = ['n0', 'n1', 'n2', 'n3', 'n4'];
+
+/** How long a fault lasts: less than a retry, a few retries, or longer than any timeout. */
+const DURATIONS_MS = [100, 2000, 6000, 32_000];
+
+interface Disk {
+  dataDir: string;
+  id: string;
+  facts: Facts;
+}
+
+/** A process, and what the scenario has done to it. */
+interface Member {
+  process: SimulatedProcess;
+  observed: Observed;
+  id: string;
+  disk: Disk | undefined;
+  startedAt: number;
+  /** The processes that were running at its start. */
+  elders: Member[];
+  stoppingAt?: number;
+  /** The last time at which it had no working connection, or didn't exist. */
+  disconnectedAt: number;
+  /** The last time at which it was disconnected, paused, or on a very slow link. */
+  impairedAt: number;
+}
+
+const hasStarted = ({ process }: Member) => process.grep(/ is ready$/).length > 0;
+
+const hasLeftUnconfirmed = ({ process }: Member) =>
+  process.grep(/No peer has confirmed/).length > 0;
+
+/** Runs a random sequence of joins, stops, and faults under a write load, and then heals everything. */
+export class Scenario {
+  readonly oracle = new Oracle();
+  /** The kinds of steps that took place. */
+  readonly steps = new Set<string>();
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #settings;
+  readonly #directory = mkdtempSync(join(tmpdir(), 'scenario-'));
+  readonly #disks: Disk[] = [];
+  /** The processes whose end the oracle hasn't been told about. */
+  #members: Member[] = [];
+  #nextKey = 0;
+  #isWriting = true;
+  /** The last time at which a process was killed or was stopping, for each such process. */
+  readonly #departures = new Map<Member, number>();
+  /** The last time at which NATS rejected credentials or denied a permission. */
+  #rejectedAt = -Infinity;
+
+  private constructor(build: Build, seed: number) {
+    const random = createRandom(-seed);
+    this.#random = random;
+    this.#world = new World(build, { seed, maxPayload: random.pick([2048, 2 ** 20]) });
+    this.#world.nats.onPublish = (_, data) =>
+      data.includes('"mapState"') && this.steps.add('state transfer');
+    this.#settings = {
+      isOpen: random.chance(0.7),
+      diskShare: random.pick([0, 0, 0.4, 1]),
+      maxSkewMs: random.pick([0, 0, 2000, 3.6e6]),
+      bytesPerMs: random.pick([1e5, 300, 60]),
+    };
+  }
+
+  static async run(build: Build, seed: number): Promise<Scenario> {
+    const scenario = new Scenario(build, seed);
+    try {
+      await scenario.#run();
+    } catch (error) {
+      scenario.oracle.report('the scenario completes', (error as Error).stack!);
+    } finally {
+      scenario.#world.end();
+      rmSync(scenario.#directory, { recursive: true });
+    }
+    return scenario;
+  }
+
+  async #run(): Promise<void> {
+    const random = this.#random;
+    for (let count = random.int(1, 3); count > 0; count--) {
+      this.#join();
+      await this.#pass(400);
+    }
+    for (let count = 0; count < 100; count++) await this.#pass(5);
+    const steps = this.#listSteps().filter((_, index) => index < 4 || random.chance(0.7));
+    for (let count = random.int(10, 25); count > 0; count--) {
+      await random.pick(steps)();
+      await this.#pass(random.pick([1, 50, 300, 1000, 3000, 8000]));
+    }
+    await this.#heal();
+    await this.#checkEnd();
+  }
+
+  /** The first four steps are part of every scenario. */
+  #listSteps(): (() => unknown)[] {
+    const { nats } = this.#world;
+    const withTarget = (step: (member: Member) => unknown) => () => {
+      const member = this.#random.pick(this.#listReadable());
+      return member && step(member);
+    };
+    const stop = withTarget((member) => this.#stop(member));
+    const failServer = () => {
+      const fault = this.#random.pick(SERVER_FAULTS);
+      if (!nats.fault)
+        this.#inject(
+          fault,
+          () => nats.fail(fault),
+          () => nats.recover(),
+        );
+    };
+    return [
+      () => this.#join(),
+      () => [this.#join(), this.#join()],
+      stop,
+      () => this.#listReadable()[0] && this.#stop(this.#listReadable()[0]!),
+      () => this.#members.length > 1 && this.#kill(this.#random.pick(this.#members)),
+      failServer,
+      failServer,
+      () => [failServer(), stop()],
+      withTarget((member) => this.#overwrite(member)),
+      withTarget(({ process }) =>
+        this.#inject(
+          `freeze ${process.name}`,
+          () => nats.freeze(process),
+          () => {},
+        ),
+      ),
+      withTarget(({ process }) =>
+        this.#inject(
+          `cut ${process.name}`,
+          () => process.cut(),
+          () => (process.isCut = false),
+        ),
+      ),
+      withTarget(({ process }) =>
+        this.#inject(
+          `pause ${process.name}`,
+          () => process.pause(),
+          () => process.resume(),
+        ),
+      ),
+      withTarget(({ process }) =>
+        this.#inject(
+          `throttle ${process.name}`,
+          () => (process.bytesPerMs = 1),
+          () => (process.bytesPerMs = this.#settings.bytesPerMs),
+        ),
+      ),
+    ];
+  }
+
+  get #time(): number {
+    return this.#world.scheduler.time;
+  }
+
+  #note(step: string): void {
+    this.steps.add(step.replace(/ p\d+.*/, ''));
+    if (process.env['VERBOSE']) process.stderr.write(`${(this.#time / 1000).toFixed(3)} ${step}\n`);
+  }
+
+  #inject(fault: string, begin: () => unknown, end: () => unknown): void {
+    this.#note(fault);
+    begin();
+    this.#observeFaults();
+    this.#world.scheduler.after(this.#random.pick(DURATIONS_MS), () => {
+      this.#note(`end of ${fault}`);
+      this.#observeFaults();
+      end();
+    });
+  }
+
+  /** Returns the processes that can respond to a request now. */
+  #listReadable(): Member[] {
+    return this.#members.filter(
+      ({ process, stoppingAt }) =>
+        process.service && !process.failure && !process.heldTasks && stoppingAt === undefined,
+    );
+  }
+
+  /** Starts a process, with a new data directory, with one that an earlier process left, or with none. */
+  #join(
+    disk = this.#random.chance(0.5) ? this.#random.pick(this.#listFreeDisks()) : undefined,
+  ): void {
+    const { isOpen, diskShare, maxSkewMs, bytesPerMs } = this.#settings;
+    const random = this.#random;
+    const freeIds = IDS.filter((id) => this.#members.every((member) => member.id !== id));
+    const id = disk?.id ?? random.pick(freeIds);
+    if (!freeIds.includes(id)) return;
+    const isOldDisk = (disk ??= this.#disks.find((other) => other.id === id)) !== undefined;
+    if (!disk && random.chance(diskShare)) {
+      disk = { dataDir: join(this.#directory, id), id, facts: this.oracle.addDisk() };
+      this.#disks.push(disk);
+    }
+    const process = this.#world.start({
+      serve: { id, ...(!isOpen && { nodes: IDS }), ...(disk && { dataDir: disk.dataDir }) },
+      skewMs: random.int(-maxSkewMs, maxSkewMs),
+      latencyMs: random.pick([0.5, 2, 30]),
+      heapBytes: 8.5e7, // With 10 MB for data, a map soon drops its history.
+      syncMs: random.pick([1, 5, 60]),
+      bytesPerMs,
+    });
+    this.#note(
+      `${isOldDisk ? 'restart' : 'join'} ${process.name} as ${id}${disk ? ' with a disk' : ''}`,
+    );
+    const observed = this.oracle.recordStart(process.name, disk?.facts);
+    // A process with a fixed list and its own data is ready immediately.
+    if (!isOpen && isOldDisk) observed.owed = new Set();
+    const [startedAt, elders] = [this.#time, this.#members.filter(hasStarted)];
+    this.#members.push({
+      process,
+      observed,
+      id,
+      disk,
+      startedAt,
+      elders,
+      disconnectedAt: startedAt,
+      impairedAt: startedAt,
+    });
+  }
+
+  #listFreeDisks(): Disk[] {
+    return this.#disks.filter((disk) => this.#members.every((member) => member.disk !== disk));
+  }
+
+  #stop(member: Member): void {
+    if (this.#members.length === 1) return;
+    this.#note(`stop ${member.process.name}`);
+    member.stoppingAt = this.#time;
+    void member.process.stop();
+  }
+
+  async #kill(member: Member): Promise<void> {
+    this.#note(`kill ${member.process.name}`);
+    member.process.kill();
+    await this.#recordEnd(member, true);
+  }
+
+  /** Overwrites one key until the map drops its history, so that a new process needs a state. */
+  #overwrite({ process }: Member): void {
+    this.#note(`overwrite ${process.name}`);
+    for (const length of [...Array(36).fill(9000), 1])
+      process.service.put({ values: { filler: '\u0100'.repeat(length) } }).catch(() => {});
+  }
+
+  #write(): void {
+    const random = this.#random;
+    const member = random.pick(this.#listReadable());
+    if (!member) return;
+    const { process, observed } = member;
+    const old = `u${this.#nextKey - random.int(1, 30)}`;
+    const isDeletion = random.chance(0.3) && observed.facts.has(old);
+    if (!isDeletion && this.#nextKey > 350) return;
+    const key = isDeletion ? `d${old.slice(1)}` : `u${this.#nextKey++}`;
+    process.service
+      .put({ values: { [key]: 'x'.repeat(random.int(0, 200)) }, remove: isDeletion ? [old] : [] })
+      .then(
+        () => this.oracle.recordAcknowledgment(observed, key),
+        ({ message }: Error) => {
+          // A pause can outlast the client's timeout.
+          if (member.stoppingAt === undefined && !/did not|time/.test(message))
+            this.oracle.report('local writes succeed', `${process.name}: ${message}`);
+        },
+      );
+  }
+
+  async #read({ process, observed }: Member): Promise<void> {
+    const known = [...observed.facts];
+    this.oracle.recordRead(observed, known, await process.readKeys());
+  }
+
+  /** Lets time pass, writes, and shows the oracle whatever changes. */
+  async #pass(ms: number): Promise<void> {
+    const hasEnded = ({ process }: Member) => !process.isAlive || process.failure !== undefined;
+    for (const end = this.#time + ms; this.#time < end;) {
+      const stepMs = Math.min(end - this.#time, this.#random.int(1, ms > 5000 ? 600 : 120));
+      await this.#world.scheduler.run(stepMs, () => this.#members.some(hasEnded));
+      this.#observeFaults();
+      for (const member of this.#members.filter(hasEnded)) await this.#observeEnd(member);
+      await this.#observeReadiness();
+      if (this.#isWriting) this.#write();
+      await this.#world.run(0);
+    }
+  }
+
+  #observeFaults(): void {
+    const { nats } = this.#world;
+    if (/password|denied/.test(nats.fault ?? '')) this.#rejectedAt = this.#time;
+    for (const member of this.#members) {
+      const { process } = member;
+      const isLogged = process
+        .grep(/(Dis|Re)connected/)
+        .at(-1)
+        ?.includes('Disconnected');
+      if (nats.fault || isLogged || nats.countSubscriptions(process) === 0)
+        member.disconnectedAt = member.impairedAt = this.#time;
+      if (process.heldTasks || process.bytesPerMs === 1) member.impairedAt = this.#time;
+      if (member.stoppingAt !== undefined) this.#departures.set(member, this.#time);
+    }
+  }
+
+  async #observeReadiness(): Promise<void> {
+    const newlyReady: Member[] = [];
+    for (const member of this.#listReadable().filter(({ observed }) => observed.owed)) {
+      // Unlike `/ready`, this doesn't let time pass while the process is behind.
+      if ((await member.process.getStatus()).gossip.isBehind) continue;
+      if (!(await member.process.isReady()))
+        this.oracle.report('/ready follows /status', member.process.name);
+      await this.#read(member);
+      newlyReady.push(member);
+    }
+    // The excused processes come first, because the others may have caught up with them.
+    for (const isExcused of [true, false])
+      for (const member of newlyReady)
+        if (this.#mayLackData(member) === isExcused)
+          this.oracle.recordReady(member.observed, isExcused);
+  }
+
+  /** Returns whether a process has warned, or its peers were all disconnected while it looked for them. */
+  #mayLackData({ process, elders, startedAt }: Member): boolean {
+    const hasWarned = process.grep(/without having caught up/).length > 0;
+    return (
+      hasWarned ||
+      elders.every((elder) => elder.disconnectedAt >= startedAt || hasLeftUnconfirmed(elder))
+    );
+  }
+
+  async #observeEnd(member: Member): Promise<void> {
+    const { process, startedAt, stoppingAt = this.#time } = member;
+    if (process.failure !== undefined) {
+      if (process.service)
+        this.oracle.report('NATS never stops a node', `${process.name}: ${process.failure}`);
+      else if (this.#rejectedAt < startedAt)
+        this.oracle.report('a start waits for NATS', `${process.name}: ${process.failure}`);
+      process.kill();
+      return this.#recordEnd(member, true);
+    }
+    if (this.#time - stoppingAt > 10_000)
+      this.oracle.report('a stop takes at most 10 s', process.name);
+    const hasCompany = [...this.#departures].some(
+      ([other, time]) => other !== member && time >= stoppingAt,
+    );
+    const hasWitness = this.#listReadable().some(({ impairedAt }) => impairedAt < stoppingAt);
+    const hasKill = [...this.#departures].some(
+      ([other, time]) => other.stoppingAt === undefined && time >= stoppingAt,
+    );
+    await this.#recordEnd(
+      member,
+      hasLeftUnconfirmed(member) || hasKill || (hasCompany && !hasWitness),
+    );
+  }
+
+  async #recordEnd(member: Member, mayLoseWrites: boolean): Promise<void> {
+    this.#members = this.#members.filter((other) => other !== member);
+    this.#departures.set(member, this.#time);
+    member.disconnectedAt = this.#time;
+    this.#note(`exit ${member.process.name}${mayLoseWrites ? ', which may lose writes' : ''}`);
+    const readable = this.#listReadable();
+    for (const other of readable) await this.#read(other);
+    const isKnown = readable.length === this.#members.length;
+    this.oracle.recordEnd(
+      member.observed,
+      mayLoseWrites ? 'excused' : isKnown ? 'forbidden' : 'unknown',
+    );
+  }
+
+  /** Ends the faults and the writes, and starts a process on every data directory. */
+  async #heal(): Promise<void> {
+    this.#isWriting = false;
+    await this.#pass(Math.max(...DURATIONS_MS));
+    this.#note('heal');
+    for (const disk of this.#listFreeDisks()) this.#join(disk);
+    if (this.#members.length === 0) this.#join();
+    // On a narrow link, several transfers of a long history take minutes.
+    for (let count = 0; count < 60; count++) {
+      await this.#pass(10_000);
+      if (await this.#hasConverged()) break;
+    }
+  }
+
+  async #hasConverged(): Promise<boolean> {
+    const maps = new Set<string>();
+    for (const { process } of this.#members) {
+      if (!(await process.isReady())) return false;
+      maps.add((await process.readKeys()).toSorted().join());
+    }
+    return maps.size === 1;
+  }
+
+  async #checkEnd(): Promise<void> {
+    const { oracle } = this;
+    for (const member of this.#members) {
+      const { process, observed } = member;
+      if (!(await process.isReady()))
+        return oracle.report(
+          'every process becomes ready',
+          `${process.name}: ${JSON.stringify(await process.getStatus())}`,
+        );
+      await this.#read(member);
+      const missing = oracle.listMissing(observed);
+      if (missing.length > 0)
+        oracle.report('acknowledged writes survive', `${process.name} lacks ${missing}`);
+      if ((await process.getMetric('nats_disconnected')) !== 0)
+        oracle.report('every outage ends', process.name);
+    }
+    if (!(await this.#hasConverged())) oracle.report('processes converge', 'the maps differ');
+    for (const { name, logs } of this.#world.processes)
+      for (const { text } of logs.filter(({ level }) => level === 'error'))
+        oracle.report('nothing logs an error', `${name}: ${text}`);
+  }
+}

@@ -1,0 +1,244 @@
+import { EventEmitter } from 'node:events';
+import type { Scheduler, TaskOwner } from './scheduler.ts';
+
+/** A process's network path to the server. */
+export interface Host extends TaskOwner {
+  latencyMs: number;
+  bytesPerMs: number;
+  /** Whether the host's attempts to connect are refused. */
+  isCut: boolean;
+  /** The sockets that the process hasn't destroyed, and that haven't closed. */
+  sockets: Set<object>;
+}
+
+/** The ways in which the server can fail. The errors and their order follow nats-server 2.9. */
+export const SERVER_FAULTS = [
+  'stopped',
+  'stopped behind a proxy',
+  'hung',
+  'wrong password',
+  'subscriptions denied',
+  'publishing denied',
+] as const;
+
+export type ServerFault = (typeof SERVER_FAULTS)[number];
+
+/** With its default pings, the server needs this long to notice a dead connection. */
+const STALE_CONNECTION_MS = 360_000;
+
+/** A TCP connection. `socket` has the part of `net.Socket` that the NATS client uses. */
+class Connection {
+  readonly host: Host;
+  /** The subject of each subscription ID. */
+  readonly subscriptions = new Map<string, string>();
+  readonly socket;
+  /** The start of a command whose remaining bytes haven't arrived. */
+  unparsed: Buffer = Buffer.alloc(0);
+  /** A frozen connection loses all data, and its buffer never drains. */
+  isFrozen = false;
+  readonly #scheduler: Scheduler;
+  /** The time at which each direction has sent its queued bytes. */
+  readonly #idleAt = { up: 0, down: 0 };
+
+  constructor(scheduler: Scheduler, host: Host, onData: (bytes: Buffer | 'end') => void) {
+    this.#scheduler = scheduler;
+    this.host = host;
+    const socket = Object.assign(new EventEmitter(), {
+      setNoDelay() {},
+      write: (frame: Uint8Array, onDrain?: () => void) => {
+        const bytes = Buffer.from(frame);
+        this.#transmit('up', bytes.length, () => onData(bytes));
+        if (onDrain && !this.isFrozen) scheduler.at(this.#idleAt.up, onDrain, host);
+      },
+      destroy: () => {
+        if (host.sockets.delete(socket)) this.#transmit('up', 0, () => onData('end'));
+      },
+    });
+    this.socket = socket;
+    host.sockets.add(socket);
+  }
+
+  send(...parts: (string | Buffer)[]): void {
+    const bytes = Buffer.concat(parts.map((part) => Buffer.from(part)));
+    const emit = () => this.host.sockets.has(this.socket) && this.socket.emit('data', bytes);
+    this.#transmit('down', bytes.length, emit, this.host);
+  }
+
+  /** Closes the connection from the server's side. */
+  close(error?: Error): void {
+    const emit = () => {
+      if (!this.host.sockets.delete(this.socket)) return;
+      if (error) this.socket.emit('error', error);
+      this.socket.emit('close');
+    };
+    this.#transmit('down', 0, emit, this.host);
+  }
+
+  #transmit(way: 'up' | 'down', length: number, onArrival: () => unknown, owner?: TaskOwner) {
+    const { bytesPerMs, latencyMs } = this.host;
+    this.#idleAt[way] = Math.max(this.#idleAt[way], this.#scheduler.time) + length / bytesPerMs;
+    this.#scheduler.at(this.#idleAt[way] + latencyMs, () => this.isFrozen || onArrival(), owner);
+  }
+}
+
+/** A NATS server that speaks the text protocol over simulated sockets. */
+export class SimulatedNats {
+  fault: ServerFault | undefined;
+  /** Called with each message that the server accepts. */
+  onPublish = (_subject: string, _data: Buffer): unknown => undefined;
+  readonly #scheduler: Scheduler;
+  readonly #maxPayload: number;
+  readonly #connections = new Set<Connection>();
+  /** The work that has queued up while the server hangs. */
+  readonly #backlog: (() => void)[] = [];
+
+  constructor(scheduler: Scheduler, maxPayload: number) {
+    this.#scheduler = scheduler;
+    this.#maxPayload = maxPayload;
+  }
+
+  /** Replaces `net.createConnection`. */
+  dial(host: Host, onConnect: () => void): EventEmitter {
+    const connection: Connection = new Connection(this.#scheduler, host, (bytes) =>
+      this.#whenRunning(() => {
+        if (bytes === 'end') this.#connections.delete(connection);
+        else if (this.#connections.has(connection)) this.#parse(connection, bytes);
+      }),
+    );
+    this.#scheduler.after(2 * host.latencyMs, () => this.#accept(connection, onConnect), host);
+    return connection.socket;
+  }
+
+  fail(fault: ServerFault): void {
+    this.fault = fault;
+    for (const connection of this.#connections) {
+      if (fault === 'wrong password') this.#rejectCredentials(connection);
+      else if (fault.startsWith('stopped')) this.#drop(connection);
+      else if (fault === 'subscriptions denied') {
+        for (const [id, subject] of connection.subscriptions)
+          this.#deny(connection, `Subscription to "${subject}" (sid "${id}")`);
+        connection.subscriptions.clear();
+      }
+    }
+  }
+
+  recover(): void {
+    this.fault = undefined;
+    for (const work of this.#backlog.splice(0)) work();
+  }
+
+  /** Closes a host's connections. */
+  disconnect(host: Host): void {
+    for (const connection of this.#listConnections(host))
+      if (!connection.isFrozen) this.#drop(connection);
+  }
+
+  /** Makes a host's current connections lose all data without closing. New connections work. */
+  freeze(host: Host): void {
+    for (const connection of this.#listConnections(host)) {
+      connection.isFrozen = true;
+      this.#scheduler.after(STALE_CONNECTION_MS, () => this.#connections.delete(connection));
+    }
+  }
+
+  /** Returns the number of subscriptions on a host's working connections. */
+  countSubscriptions(host: Host): number {
+    const working = this.#listConnections(host).filter(({ isFrozen }) => !isFrozen);
+    return working.reduce((sum, { subscriptions }) => sum + subscriptions.size, 0);
+  }
+
+  #listConnections(host: Host): Connection[] {
+    return [...this.#connections].filter((connection) => connection.host === host);
+  }
+
+  #whenRunning(work: () => void): void {
+    if (this.fault === 'hung') this.#backlog.push(work);
+    else work();
+  }
+
+  #accept(connection: Connection, onConnect: () => void): void {
+    if (this.fault === 'stopped' || connection.host.isCut)
+      return connection.close(Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }));
+    onConnect();
+    if (this.fault === 'stopped behind a proxy') return connection.close();
+    this.#whenRunning(() => {
+      this.#connections.add(connection);
+      const info = { version: '2.9.10', proto: 1, headers: true, max_payload: this.#maxPayload };
+      connection.send(`INFO ${JSON.stringify(info)}\r\n`);
+    });
+  }
+
+  #drop(connection: Connection): void {
+    this.#connections.delete(connection);
+    connection.close();
+  }
+
+  #rejectCredentials(connection: Connection): void {
+    connection.send("-ERR 'Authorization Violation'\r\n");
+    this.#drop(connection);
+  }
+
+  #deny(connection: Connection, operation: string): void {
+    connection.send(`-ERR 'Permissions Violation for ${operation}'\r\n`);
+  }
+
+  #parse(connection: Connection, bytes: Buffer): void {
+    let buffer = Buffer.concat([connection.unparsed, bytes]);
+    for (let end; this.#connections.has(connection) && (end = buffer.indexOf('\r\n')) >= 0;) {
+      const [operation, ...args] = buffer.toString('latin1', 0, end).trim().split(/ +/);
+      let next = end + 2;
+      if (operation === 'PUB' || operation === 'HPUB') {
+        const length = Number(args.pop());
+        if (buffer.length < next + length + 2) break;
+        const headerLength = operation === 'HPUB' ? Number(args.pop()) : 0;
+        const data = buffer.subarray(next, next + length);
+        this.#publish(connection, { subject: args[0]!, reply: args[1], headerLength, data });
+        next += length + 2;
+      } else this.#execute(connection, operation!, args);
+      buffer = buffer.subarray(next);
+    }
+    connection.unparsed = buffer;
+  }
+
+  #execute(connection: Connection, operation: string, args: string[]): void {
+    if (operation === 'PING') connection.send('PONG\r\n');
+    if (operation === 'CONNECT' && this.fault === 'wrong password')
+      this.#rejectCredentials(connection);
+    if (operation === 'UNSUB') connection.subscriptions.delete(args[0]!);
+    if (operation !== 'SUB') return;
+    const queue = args.length === 3 ? ` using queue "${args[1]}"` : '';
+    if (this.fault === 'subscriptions denied')
+      this.#deny(connection, `Subscription to "${args[0]}"${queue}`);
+    else connection.subscriptions.set(args.at(-1)!, args[0]!);
+  }
+
+  #publish(sender: Connection, message: Message): void {
+    const { subject, reply } = message;
+    if (this.fault === 'publishing denied') return this.#deny(sender, `Publish to "${subject}"`);
+    this.onPublish(subject, message.data);
+    const others = [...this.#connections].filter((connection) => connection !== sender);
+    if (others.filter((connection) => deliver(connection, message)).length > 0 || !reply) return;
+    const data = Buffer.from('NATS/1.0 503\r\n\r\n'); // No responders
+    deliver(sender, { subject: reply, reply: undefined, headerLength: data.length, data });
+  }
+}
+
+interface Message {
+  subject: string;
+  reply: string | undefined;
+  headerLength: number;
+  data: Buffer;
+}
+
+/** Sends a message to a connection's matching subscriptions, and returns whether it has any. */
+function deliver(connection: Connection, { subject, reply, headerLength, data }: Message): boolean {
+  const wildcard = subject.replace(/[^.]+$/, '*');
+  let isDelivered = false;
+  for (const [id, pattern] of connection.subscriptions) {
+    if (pattern !== subject && pattern !== wildcard) continue;
+    const fields = [headerLength ? 'HMSG' : 'MSG', subject, id, reply, headerLength || undefined];
+    connection.send(`${fields.filter(Boolean).join(' ')} ${data.length}\r\n`, data, '\r\n');
+    isDelivered = true;
+  }
+  return isDelivered;
+}
