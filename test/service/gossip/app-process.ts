@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { findUnassignedPort } from '../../support/free-port.ts';
+import { CURRENT_RELEASE } from '../../support/releases.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 export interface AppOptions {
@@ -12,6 +13,10 @@ export interface AppOptions {
   cluster: string;
   nodes: string[] | 'auto';
   id?: string;
+  dataDir?: string;
+  /** The directory of the built checkout to run. */
+  release?: string;
+  env?: Record<string, string>;
   /** Whether the process also deletes keys. */
   deletes?: boolean;
   /** An injected bug: the process exits on SIGTERM without closing its service. */
@@ -21,7 +26,7 @@ export interface AppOptions {
 /** The keys that `loadHistory` writes. They fill three parts of a state. */
 export const LARGE_KEYS = Array.from({ length: 25 }, (_, index) => `large${index}`);
 
-/** A process that runs `app.mjs`, without a disk. */
+/** A process that runs `app.mjs`. */
 export class AppProcess {
   readonly options: AppOptions;
   /** The keys of the operations that the process has reported, by outcome. */
@@ -35,7 +40,10 @@ export class AppProcess {
   private constructor(options: AppOptions, port: number) {
     this.options = options;
     this.#address = `http://127.0.0.1:${port}`;
-    const args = [join(import.meta.dirname, 'app.mjs'), JSON.stringify({ ...options, port })];
+    const args = [
+      join(import.meta.dirname, 'app.mjs'),
+      JSON.stringify({ release: CURRENT_RELEASE, ...options, port }),
+    ];
     this.#child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child.stderr!.on('data', (chunk) => (this.stderr += chunk));
     createInterface({ input: this.#child.stdout! }).on('line', (line) => {

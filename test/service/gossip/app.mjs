@@ -2,10 +2,13 @@
 // operation, so that a test knows which ones were acknowledged. See `app-process.ts`.
 import { writeSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { defineReplicated, lastWriterWins, request, Type } from 'maelstate/gossip';
-import { serve } from 'maelstate/service';
 
-const { name, deletes, skipsClose, ...options } = JSON.parse(process.argv[2]);
+const { name, deletes, skipsClose, release, env, ...options } = JSON.parse(process.argv[2]);
+Object.assign(process.env, env);
+const { defineReplicated, lastWriterWins, request, Type } = await import(
+  `${release}/dist/gossip.js`
+);
+const { serve } = await import(`${release}/dist/service.js`);
 
 const map = defineReplicated({
   name: 'keys',
@@ -35,7 +38,7 @@ async function deleteKey(count) {
   print(`removed ${key}`);
 }
 
-const service = await serve(map, options);
+const service = await serve(map, { ...options, timeoutMs: 60_000 }); // A busy host can stall a disk.
 process.once('SIGTERM', () => (skipsClose ? process.exit() : service.close()));
 try {
   for (let count = 0; ; count++) {
