@@ -11,7 +11,7 @@ export default defineReplicated({
     broadcast: request({ message: Json }),
     read: request({}, { messages: Type.Array(Json) }),
   },
-  isRead: ({ type }) => type !== 'broadcast',
+  isRead: ({ type }) => type === 'read' || type === 'topology',
   value: growingSet,
   answer: {
     // Ignore the suggested topology, because the gossip engine routes messages through a hub node.
