@@ -25,6 +25,30 @@ export function formatPrometheusText(metrics: readonly Metric[]): string {
   return `${lines.join('\n')}\n`;
 }
 
+export const createMetricsResponse = (text: string) =>
+  new Response(text, { headers: { 'content-type': 'text/plain; version=0.0.4' } });
+
+/**
+ * Merges the results of `formatPrometheusText` for several services, and labels each sample with its
+ * service's key. The format requires all samples of a metric to follow its one header.
+ */
+export function mergePrometheusTexts(
+  texts: Iterable<readonly [key: string, text: string]>,
+): string {
+  const metrics = new Map<string, string[]>();
+  for (const [key, text] of texts) {
+    const label = formatLabels({ service: key });
+    for (const block of text.split(/^(?=# HELP )/m)) {
+      const [help = '', type = '', ...samples] = block.trimEnd().split('\n');
+      const lines = metrics.get(type) ?? [help, type];
+      metrics.set(type, lines);
+      for (const sample of samples)
+        lines.push(sample.replace(/[{ ]/, (next) => (next === '{' ? `{${label},` : `{${label}} `)));
+    }
+  }
+  return `${[...metrics.values()].flat().join('\n')}\n`;
+}
+
 /**
  * Formats one line for each series. Different label values can be equal after truncation and
  * escaping. Prometheus rejects duplicate series, so the values of such samples are added up.

@@ -1,6 +1,7 @@
 import { Agent, get } from 'node:http';
 import { expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
+import flags from '../../../machines/flags/flags.ts';
 import locks from '../../../machines/locks/locks.ts';
 import { ServiceGroupApp } from '../../../src/service/http/service-group.ts';
 import cart from '../../support/actors/cart.ts';
@@ -23,6 +24,49 @@ test('the group is ready only while every service is ready', async () => {
     { ready: false, services: { cart: true, locks: false } },
   ]);
   await shop.close();
+});
+
+test("the group's metrics have each service's samples under one header for each metric", async () => {
+  const shop = await serve({ cart, locks, flags }, { path: '/api', ...quiet });
+  await Promise.all([shop.cart.start('1'), shop.locks.holders(), shop.flags.flags()]);
+  const fetchLines = async (path: string) =>
+    (await (await shop.fetch(createRequest(path))).text()).trim().split('\n');
+  const listSeries = (lines: string[]) =>
+    lines.filter((line) => !line.startsWith('#')).map((line) => line.replace(/ \S+$/, ''));
+  const lines = await fetchLines('/api/metrics');
+  for (const key of ['cart', 'locks', 'flags']) {
+    const labeled = listSeries(lines).filter((series) => series.includes(`{service="${key}"`));
+    const unlabeled = labeled.map((series) =>
+      series.replace(/service="\w+",?/, '').replace('{}', ''),
+    );
+    expect(unlabeled.toSorted()).toEqual(
+      listSeries(await fetchLines(`/api/${key}/metrics`)).toSorted(),
+    );
+  }
+  const headers = lines.filter((line) => line.startsWith('#'));
+  expect(headers).toEqual([...new Set(headers)]);
+  let name = '';
+  const misplaced = lines.filter((line) =>
+    line.startsWith('#') ? !(name = line.split(' ')[2]!) : !line.startsWith(name),
+  );
+  expect(misplaced).toEqual([]);
+  expect(await fetchLines('/metrics')).toContain('maelstate_ready{service="flags"} 1');
+  expect((await shop.fetch(createRequest('/metrics'), () => false)).status).toBe(403);
+  await shop.close();
+});
+
+test("the group's metrics need the token, and yield to a service with that key", async () => {
+  const [port, token] = [await findFreePort(), 'a'.repeat(16)];
+  const shop = await serve({ flags }, { port, token, ...quiet });
+  const fetchStatus = async (headers = {}) =>
+    (await fetch(`http://127.0.0.1:${port}/metrics`, { headers })).status;
+  expect([await fetchStatus(), await fetchStatus({ authorization: `Bearer ${token}` })]).toEqual([
+    401, 200,
+  ]);
+  await shop.close();
+  const named = await serve({ metrics: flags }, quiet);
+  expect((await named.fetch(createRequest('/metrics'))).status).toBe(404);
+  await named.close();
 });
 
 test.each(['/', '/api/'])('the group serves its routes under the path %s', async (path) => {
