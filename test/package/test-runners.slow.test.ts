@@ -4,10 +4,11 @@ import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { testRunners } from '../../src/cli/commands/nodes/test-runners.ts';
+import { parseCodeBlocks, readPage } from '../support/markdown.ts';
 import { some } from '../support/runs.ts';
 import { installPackage } from './installed-package.ts';
 
-const folder = installPackage('jest@30.5.2', 'vitest@3', 'vite@7');
+const folder = installPackage('jest@30.5.2', 'vitest@3', 'vite@7', 'pino@10');
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
@@ -161,3 +162,65 @@ it.each(
     });
   },
 );
+
+it.each(
+  some(
+    [
+      ['vitest', 'vi'],
+      ['jest', 'jest'],
+    ] as const,
+    1,
+  ),
+)('serve() starts in %s although its fake timers never advance', (runner, api) => {
+  const { module, command } = testRunners[runner];
+  write(
+    'stopped-timers.test.ts',
+    `import { setTimeout as delay } from 'node:timers/promises';
+     import { expect, it, ${api} } from '${module}';
+     import { counter, defineReplicated, request, Type } from 'maelstate/gossip';
+     import { serve } from 'maelstate/service';
+     import { createMachine } from 'xstate';
+     it('serves', async () => {
+       ${api}.useFakeTimers();
+       const answer = { add: (count: number) => ({ change: 1, reply: { count } }) };
+       const likes = defineReplicated({ requests: { add: request({}, { count: Type.Number() }) }, value: counter, answer });
+       for (const options of [{}, { dataDir: '${runner}-data' }]) {
+         const service = await serve(likes, { log() {}, ...options });
+         expect([await service.add(), await service.add()]).toEqual([{ count: 0 }, { count: 1 }]);
+         await service.close();
+       }
+       const logs: string[] = [];
+       const actors = await serve(createMachine({}), { log: (text) => logs.push(text) });
+       while (!logs.some((text) => text.includes('Advance them'))) await delay(50);
+       await actors.close();
+     }, 30_000);`,
+  );
+  expect(run(`${command} stopped-timers.test.ts`)).toEqual({
+    status: 0,
+    output: expect.stringContaining('1 passed'),
+  });
+});
+
+it("the manual's log function passes every level to pino", () => {
+  const blocks = parseCodeBlocks(readPage('docs/how-to/embed-a-service.md'));
+  write(
+    'pino.js',
+    `import { serve } from 'maelstate/service';
+     import pino from 'pino';
+     import { createMachine } from 'xstate';
+     const logger = pino();
+     ${blocks.find(({ text }) => text.includes('logger['))!.text}
+     const actors = await serve(createMachine({ entry: () => { throw new Error('failed'); } }), { log });
+     await actors.start('a').catch(() => {});
+     await actors.close();
+     log('no level');`,
+  );
+  const lines = run('node pino.js')
+    .output.trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  expect(new Set(lines.map(({ level }) => level))).toEqual(new Set([30, 40, 50]));
+  expect(lines).toContainEqual(
+    expect.objectContaining({ level: 40, msg: expect.stringContaining('in memory only') }),
+  );
+});

@@ -154,7 +154,8 @@ export function findLines(lines: readonly string[], source: readonly string[]): 
 
 /** Returns the paths that a page links to, relative to the repository root. */
 export function parseLinks(page: string, text: string): string[] {
-  return [...text.matchAll(/\]\((?!http)([^)#]+)[^)]*\)/g)].map(([, path]) =>
+  const prose = text.replaceAll(/^```\w+\n[^]*?^```$/gm, '');
+  return [...prose.matchAll(/\]\((?!http)([^)#]+)[^)]*\)/g)].map(([, path]) =>
     join(dirname(page), path as string),
   );
 }
