@@ -113,3 +113,15 @@ test('close() fails the readiness probes and serves open connections before it c
   await closed;
   await expect(httpGet('/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
 });
+
+test.each([{ cart }, { cart, locks, flags }])(
+  "a group's `ended` resolves before its close() does (%#)",
+  async (services) => {
+    const shop = await serve(services as { cart: typeof cart }, quiet);
+    const order: string[] = [];
+    void shop.ended.then(() => order.push('ended'));
+    await shop.close();
+    expect(order).toEqual(['ended']);
+    await (await serve({}, quiet)).close();
+  },
+);
