@@ -250,8 +250,12 @@ function check(conditions: Conditions) {
   const isBounded = !hasManyGaps || (syncMs ?? 0) <= 50;
   const maxCopies = isBounded ? senders * (3 + (syncMs ?? 0) / repeatMs) : Infinity;
   expect(result.backlogCopies).toBeLessThanOrEqual(maxCopies);
-  // The busiest link carries a message for each write, up to one per 10 ms, and some for repairs.
-  const writesPerSecond = Math.min((1000 * writers.length) / writeIntervalMs, 100);
+  // The busiest link carries a message for each write, and some for repairs. An eager node rests for
+  // 2 ms per peer after each message, and any other node sends at most one per 10 ms.
+  const hasEagerNode =
+    conditions.isService && range(nodeCount).some((node) => (stalenessMs[node] ?? 600) <= 600);
+  const restMs = hasEagerNode ? Math.min(2 * (nodeCount - 1), 10) : 10;
+  const writesPerSecond = Math.min((1000 * writers.length) / writeIntervalMs, 1000 / restMs);
   expect(result.messagesPerSecond).toBeLessThanOrEqual(10 + 1.2 * writesPerSecond);
   // Only a loss repeats a write, unless it takes long to reach the peer's disk.
   const isFast = hung === undefined && (syncMs ?? 0) <= 50 && megabitsPerSecond >= 100;

@@ -54,5 +54,7 @@ it('a proxy of a built-in log counts as a custom log', () => {
     new Proxy(log, { get: (target, key) => Reflect.get(target, key).bind(target) });
   const range = { origin: 'n0:1', upTo: 1, values: [7] };
   const log = wrap(emptySetLog.merge([range]));
-  expect(createPeerVersion({}, wrap(emptySetLog)).rebase(log).selectBatch(log)).toEqual([range]);
+  expect(createPeerVersion({}, wrap(emptySetLog)).rebase(log).selectBatch(log).news).toEqual([
+    range,
+  ]);
 });

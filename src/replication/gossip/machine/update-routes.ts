@@ -7,7 +7,7 @@ import { computeGossipTiming } from '../protocol/timing.ts';
 import type { Peer } from '../routing/plan-routes.ts';
 import { findPeer, isPrimaryHub, replan } from '../routing/routing-state.ts';
 import { getMapStatus } from '../storage/staged-state.ts';
-import { type Enqueue, getLinkId, type GossipContext, isService } from './context.ts';
+import { type Enqueue, getLinkId, getRestMs, type GossipContext, isService } from './context.ts';
 
 /** The new state of one peer. */
 interface PeerUpdate {
@@ -61,10 +61,12 @@ function updateLinks(
       enqueue.spawnChild('link', { id, input: { firstMessage, ...createLinkInput(after, peer) } });
     } else if (
       known.nodeWantsLink !== peer.nodeWantsLink ||
-      before.primaryHub !== after.primaryHub
+      before.primaryHub !== after.primaryHub ||
+      // A link to a downstream peer never waits, because the node itself rests.
+      (getRestMs(before) !== getRestMs(after) && precedes(peer.id, after.nodeId))
     ) {
       const role = { follows: follows(after, peer), isPrimaryHub: peer.id === after.primaryHub };
-      enqueue.sendTo(id, { type: 'follow', ...role });
+      enqueue.sendTo(id, { type: 'follow', ...role, restMs: getRestMs(after) });
       if (known.nodeWantsLink && !peer.nodeWantsLink) sendLeave(peer.id, enqueue);
     }
   }
@@ -96,6 +98,7 @@ function createLinkInput(context: GossipContext, peer: Peer): LinkActorInput {
       isPrimaryHub: peer.id === primaryHub,
       detectsFailure: nodeIds.length > 2 || isMonitored,
       isMonitored,
+      restMs: getRestMs(context),
       graceEndsAt,
       timing: computeGossipTiming(budgetMs),
       now,
