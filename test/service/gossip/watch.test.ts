@@ -1,9 +1,11 @@
-import { afterEach, describe, expect, it } from '@jest/globals';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { type AvailableNode, counter, defineReplicated, request, Type } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import flags from '../../../machines/flags/flags.ts';
 import locks from '../../../machines/locks/locks.ts';
 import { ProgressTracker } from '../../../src/service/gossip/progress-tracker.ts';
+import { WatcherPace } from '../../../src/service/gossip/watcher-pace.ts';
 
 const quiet = { log: () => {} };
 const opened: { close(): Promise<void> }[] = [];
@@ -102,4 +104,60 @@ it('ProgressTracker rejects current and later waits when the node has stopped', 
   tracker.end(error);
   await expect(current).rejects.toBe(error);
   await expect(wait()).rejects.toBe(error);
+});
+
+describe('the pace of watchers', () => {
+  /** Returns the rests of a watcher whose reads take `readMs`, if the log changes every 4 ms for 10 s. */
+  function listRests(readMs: number, watcherCount: number): number[] {
+    let time = 0;
+    jest.spyOn(performance, 'now').mockImplementation(() => time);
+    const [pace, rests] = [new WatcherPace(), [] as number[]];
+    for (; time < 10_000; time += 4) {
+      rests.push(Math.max(0, pace.restMs));
+      time += rests.at(-1)!;
+      pace.measure(() => (time += readMs), watcherCount);
+    }
+    jest.restoreAllMocks();
+    return rests;
+  }
+
+  it('never delays a cheap watcher, even beside an expensive one', () => {
+    expect(Math.max(...listRests(0.05, 2))).toBe(0);
+  });
+
+  it.each([
+    [5, 1],
+    [0.05, 100],
+  ])('limits reads of %d ms by %d watchers to a tenth of the time', (readMs, count) => {
+    const busyFraction = (listRests(readMs, count).length * readMs * count) / 10_000;
+    expect(busyFraction).toBeCloseTo(0.1, 1);
+  });
+
+  it('rests for at most 300 ms', () => {
+    expect(Math.max(...listRests(500, 1))).toBe(300);
+  });
+
+  it('lets an expensive watcher skip writes, and still yield the last one', async () => {
+    const slowCounter = defineReplicated({
+      requests: { add: request(), read: request({}, { count: Type.Integer() }) },
+      isRead: ({ type }) => type === 'read',
+      value: counter,
+      answer: {
+        add: () => ({ change: 1, reply: {} }),
+        read(count) {
+          for (const end = performance.now() + 30; performance.now() < end;);
+          return { reply: { count } };
+        },
+      },
+    });
+    const service = closeLater(await serve(slowCounter, quiet));
+    const counts: number[] = [];
+    const watching = (async () => {
+      for await (const { count } of service.watch({ type: 'read' }))
+        if (counts.push(count) && count === 50) return;
+    })();
+    for (let count = 0; count < 50; count++) await Promise.all([service.add(), nextTurn()]);
+    await watching;
+    expect(counts.length).toBeLessThan(25);
+  });
 });
