@@ -235,7 +235,7 @@ const generated = fc.integer({ min: 2, max: 7 }).chain((nodeCount) => {
 
 function check(conditions: Conditions) {
   const { nodeCount, latecomer, syncMs, stalenessMs, writers, writeIntervalMs } = conditions;
-  const { hung, dead, megabitsPerSecond } = conditions;
+  const { hung, dead, megabitsPerSecond, backlog } = conditions;
   const result = simulate(conditions);
   expect(result.lagging).toEqual([]);
   // With disks, the hub may copy an entry. Without them, so may each other node.
@@ -247,8 +247,7 @@ function check(conditions: Conditions) {
   // A known issue: each synchronization repeats the entries that a slow disk hasn't synced yet. A
   // writer that never rests causes several per second if its messages are lost or reordered.
   const hasManyGaps = writeIntervalMs === 1 && (conditions.reorders || conditions.loss > 0);
-  const isBounded = !hasManyGaps || (syncMs ?? 0) <= 50;
-  const maxCopies = isBounded ? senders * (3 + (syncMs ?? 0) / repeatMs) : Infinity;
+  const maxCopies = senders * (3 + (syncMs ?? 0) / (hasManyGaps ? repeatMs / 4 : repeatMs));
   expect(result.backlogCopies).toBeLessThanOrEqual(maxCopies);
   // The busiest link carries a message for each write, and some for repairs. An eager node rests for
   // 2 ms per peer after each message, and any other node sends at most one per 10 ms.
@@ -257,10 +256,14 @@ function check(conditions: Conditions) {
   const restMs = hasEagerNode ? Math.min(2 * (nodeCount - 1), 10) : 10;
   const writesPerSecond = Math.min((1000 * writers.length) / writeIntervalMs, 1000 / restMs);
   expect(result.messagesPerSecond).toBeLessThanOrEqual(10 + 1.2 * writesPerSecond);
-  // Only a loss repeats a write, unless it takes long to reach the peer's disk.
+  // Only a loss repeats a write, unless it takes long to reach the peer's disk. Then each overdue
+  // acknowledgment does, until a hung disk makes its node ignore gossip after 7.2 s.
   const isFast = hung === undefined && (syncMs ?? 0) <= 50 && megabitsPerSecond >= 100;
-  const maxLargeCopies = conditions.loss > 0 ? 8 : 3;
-  expect(result.largeWriteCopies).toBeLessThanOrEqual(isFast ? maxLargeCopies : Infinity);
+  const queuedBytes = senders * (LARGE_WRITE_BYTES + backlog.entries * backlog.entryBytes);
+  const untilStoredMs =
+    queuedBytes / (125 * megabitsPerSecond) + (hung === undefined ? (syncMs ?? 0) : 7200);
+  const repeats = isFast ? 0 : untilStoredMs / (1.1 * Math.min(600, ...stalenessMs));
+  expect(result.largeWriteCopies).toBeLessThanOrEqual((conditions.loss > 0 ? 8 : 3) + repeats);
   return result;
 }
 
