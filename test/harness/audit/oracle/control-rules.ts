@@ -79,7 +79,7 @@ export function createControlRules(rerun: (options: object) => Promise<Transcrip
       return certain.length > 0 && !certain.includes(JSON.parse(value));
     }),
     controlRule(
-      'the checker reports a different failure: TEXT',
+      'the test reports: TEXT',
       async (control, context, text) =>
         control.transcript.results.findings.length > 0 && describes(context, control, text),
     ),
