@@ -228,3 +228,20 @@ describe('the summary rows for findings', () => {
     ]);
   });
 });
+
+it.each<[string, Step[]]>([
+  ['unique-ids', [1, 1, 'a'].map((id) => ['generate', null, 'ok', id])],
+  ['txn-list-append', [['txn', [['r', 1, null]], 'ok', [['r', 1, [7, 7]]]]]],
+  [
+    'kafka',
+    [
+      ['send', [['send', '1', 5]], 'ok', [['send', '1', [0, 5]]]],
+      ['poll', [['poll']], 'ok', [['poll', { 1: [[0, 6]] }]]],
+    ],
+  ],
+])('no %s anomaly is called harmless if Maelstrom cannot reach a verdict', (workload, steps) => {
+  const results = checkWorkloadHistory(workload, buildSequentialHistory(steps));
+  expect(results.findings.map(({ maelstrom }) => maelstrom).slice(0, 2)).toEqual(['unknown', true]);
+  for (const build of [buildFindingRows, buildShortFindingRows])
+    expect(build(results, 'maelstrom').join()).not.toContain('does not fail');
+});
