@@ -40,6 +40,8 @@ export interface Transaction<R> {
   operations: MicroOperation<R>[];
   /** Whether the reply's micro-operations differ from those in the request. */
   isAltered: boolean;
+  /** The request's micro-operations. Set only if the reply altered them. */
+  requested?: MicroOperation<R>[] | undefined;
   /** Whether a fault may have prevented the node from seeing other nodes' writes. */
   isDisturbed: boolean;
 }

@@ -70,3 +70,13 @@ export function indexWrites<R>(transactions: readonly Transaction<R>[]): WriteIn
   }
   return writers;
 }
+
+/** Returns the values that the requests of altered replies wrote, by key. The index can lack them. */
+export function indexRequestedWrites<R>(
+  transactions: readonly Transaction<R>[],
+): Map<TransactionValue, Set<TransactionValue>> {
+  const values = new Map<TransactionValue, Set<TransactionValue>>();
+  for (const { f, key, value } of transactions.flatMap(({ requested = [] }) => requested))
+    if (f === 'write') getOrAdd(values, key, () => new Set()).add(value);
+  return values;
+}

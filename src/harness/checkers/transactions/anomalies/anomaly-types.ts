@@ -133,6 +133,6 @@ export const ANOMALIES: Record<string, AnomalyType> = {
   },
   'empty-transaction-graph': {
     rulesOut: [],
-    meaning: 'No transaction depends on another, so there was nothing to check',
+    meaning: 'The replies show no dependency between transactions, so there was nothing to check',
   },
 };

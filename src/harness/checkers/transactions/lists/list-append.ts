@@ -37,7 +37,7 @@ export const listAppend: TransactionWorkload<ListState> = {
 };
 
 /**
- * Describes the first element that was read but never appended, if any. Elle can't analyze such a
+ * Describes the first element that was read but has no known append, if any. Elle can't analyze such a
  * history.
  */
 function describeUnwrittenElement(
@@ -47,7 +47,7 @@ function describeUnwrittenElement(
   for (const [key, { order }] of lists) {
     const unwritten = order.find((value) => !writes.get(key)?.get(value));
     if (unwritten === undefined) continue;
-    return `${formatTransactionValue(unwritten)} was read from key ${formatTransactionValue(key)} but never appended to it.`;
+    return `${formatTransactionValue(unwritten)} was read from key ${formatTransactionValue(key)}, but no reply shows that it was appended.`;
   }
   return undefined;
 }
