@@ -49,6 +49,11 @@ export class ErrorCounter implements Journal {
   /** A request that is younger than this may still be in flight. */
   readonly #gracePeriod: Nanoseconds;
   readonly #open = new Map<string, OpenRequest>();
+  /** The keys of recent errors between nodes, which a node can mistake for requests. */
+  readonly #errorKeys = new Set<string>();
+  /** Counts of messages between nodes: errors without `in_reply_to`, and all that aren't errors. */
+  #unmatchedErrorCount = 0;
+  #nonErrorCount = 0;
   readonly #clientErrors = new Tally();
   readonly #nodeErrors = new Tally();
   readonly #unanswered = new Tally();
@@ -61,9 +66,10 @@ export class ErrorCounter implements Journal {
 
   sent(message: NetworkMessage, time: Nanoseconds): void {
     const { src, dest, body } = message;
+    if (body.type !== 'error' && !isClient(src) && !isClient(dest)) this.#nonErrorCount++;
     if (body.type === 'error' || isReply(body)) {
       const key = getRequestKey(dest, src, body.in_reply_to);
-      if (body.type === 'error') this.#addError(message, this.#open.get(key)?.type);
+      if (body.type === 'error') this.#addError(message, key);
       this.#open.delete(key);
     } else if (hasMsgId(body) && !isClient(dest)) {
       const key = getRequestKey(src, dest, body.msg_id);
@@ -82,21 +88,38 @@ export class ErrorCounter implements Journal {
   /** Returns the summary rows at the end of a test. */
   conclude(now: Nanoseconds): CheckerSummaryLine[] {
     this.#closeRequests(now, 0);
+    const errors = [...this.#clientErrors.format(), ...this.#nodeErrors.format()];
+    if (this.#unmatchedErrorCount > this.#nonErrorCount) {
+      errors.push(
+        `Nodes sent each other ${formatCountedNoun(this.#unmatchedErrorCount, 'error')} without in_reply_to, but only ${formatCountedNoun(this.#nonErrorCount, 'other message')}. Check whether they reply to errors`,
+      );
+    }
     const rows: CheckerSummaryLine[] = [
-      [ERRORS_LABEL, [...this.#clientErrors.format(), ...this.#nodeErrors.format()].join('\n')],
+      [ERRORS_LABEL, errors.join('\n')],
       ['unanswered', this.#unanswered.format().join('\n')],
     ];
     return rows.filter(([, text]) => text !== '');
   }
 
-  #addError({ src, dest, body: { code, text } }: NetworkMessage, type: unknown): void {
+  /** @param key The key of the message that the error replies to. */
+  #addError({ src, dest, body }: NetworkMessage, key: string): void {
+    const { code, text } = body;
+    const request = this.#open.get(key);
+    const answersError = this.#errorKeys.delete(key) && !request;
+    if (!isClient(dest) && !isService(src)) {
+      if (!isReply(body)) this.#unmatchedErrorCount++;
+      if (this.#errorKeys.size >= MAX_OPEN_REQUESTS) this.#errorKeys.clear();
+      if (hasMsgId(body)) this.#errorKeys.add(getRequestKey(src, dest, body.msg_id));
+    }
     const name = getErrorCodeName(code as number);
-    const normalErrors = isService(src) || type === 'cas' ? KEY_ERRORS : this.#normalErrors;
-    if (name && normalErrors.includes(name)) return;
+    const normalErrors =
+      isService(src) || request?.type === 'cas' ? KEY_ERRORS : this.#normalErrors;
+    if (name && normalErrors.includes(name) && !answersError) return;
     const error = code === undefined ? 'an error without a code' : `error ${quote(code)}`;
-    const outcome = `${describeRoute(dest, src)} failed with ${error}${name ? ` (${name})` : ''}`;
+    const verb = answersError ? 'answered an error' : 'failed';
+    const outcome = `${describeRoute(dest, src)} ${verb} with ${error}${name ? ` (${name})` : ''}`;
     const tally = isClient(dest) ? this.#clientErrors : this.#nodeErrors;
-    tally.add(type, outcome, toLine(text ?? ''));
+    tally.add(request?.type, outcome, toLine(text ?? ''));
   }
 
   #closeRequests(now: Nanoseconds, remainingCount: number): void {

@@ -68,6 +68,35 @@ describe('ErrorCounter', () => {
     expect('errors' in count([call], new ErrorCounter(workload, 0))).toBe(isShown);
   });
 
+  /** n0 sends one message, and then the nodes answer each other with errors. */
+  function bounce(length: number, getId: (index: number) => unknown, workload = 'broadcast') {
+    const counter = new ErrorCounter(workload, 0);
+    for (let i = 0; i <= length; i++) {
+      const fields = i === 0 ? { type: 'push' } : { ...error(20), in_reply_to: getId(i - 1) };
+      const body = { ...fields, msg_id: getId(i) } as never;
+      counter.sent({ id: i, src: `n${i % 2}`, dest: `n${1 - (i % 2)}`, body }, 0);
+    }
+    return Object.fromEntries(counter.conclude(0)).errors;
+  }
+
+  it.each<[string, (index: number) => unknown, string]>([
+    ['new IDs', (index) => index, 'broadcast'],
+    ['a constant ID', () => 1, 'g-counter'],
+    ['text IDs and a code that is normal in the workload', (index) => `id-${index}`, 'lin-kv'],
+  ])('counts the errors that answer errors, with %s', (_, getId, workload) => {
+    expect(bounce(9, getId, workload)).toMatch(
+      /^8 messages between nodes answered an error with error 20 /,
+    );
+    expect(bounce(1, getId)).not.toContain('answered');
+  });
+
+  it.each([undefined, null])('compares errors with other messages if their IDs are %s', (id) => {
+    expect(bounce(9, () => id)).toContain(
+      '9 errors without in_reply_to, but only 1 other message.',
+    );
+    expect(bounce(1, () => id)).not.toContain('reply');
+  });
+
   it('omits requests that may still be in flight', () => {
     expect(count([['n0', 'n1', 'push']], new ErrorCounter('broadcast', 1000), 3)).toEqual({});
   });
