@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, extname } from 'node:path';
-import { readHead, parseShebang } from '../../bundler/node-file.ts';
-import { isExecutable, findProgramPath } from '../../bundler/launch/launch.ts';
+import { assertLowercaseExtension, readHead, parseShebang } from '../../bundler/node-file.ts';
+import { isExecutable, isSourceExtension, findProgramPath } from '../../bundler/launch/launch.ts';
 import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 
@@ -30,6 +30,8 @@ export function checkBinary(bin: string): void {
   // Compiled binaries (ELF, Mach-O) have null bytes in their header. Treat any other file as a
   // script.
   const isCompiled = head.includes('\0');
+  if (!isExecutable(bin) || !(isCompiled || head.startsWith('#!')))
+    assertLowercaseExtension(bin, (known) => isSourceExtension(known) || known in BUILD_COMMANDS);
   const buildCommand = BUILD_COMMANDS[extname(bin)];
   if (buildCommand && !isCompiled && !head.startsWith('#!')) {
     const build = `(cd ${quoteForShell(dirname(bin))} && ${buildCommand})`;

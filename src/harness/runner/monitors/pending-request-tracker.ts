@@ -388,13 +388,16 @@ export class PendingRequestTracker implements Journal {
 
   /**
    * Returns the cycle in the wait-for graph that starts at `node`, if there is one. Each node in
-   * the cycle has an unanswered request of the given type to the next node.
+   * the cycle has sent the same request to the next node, which received it and hasn't replied.
    */
-  findWaitCycle(node: EndpointId, type: unknown): EndpointId[] | undefined {
+  findWaitCycle(node: EndpointId, request: Body): EndpointId[] | undefined {
     const path = [node];
     for (;;) {
       const pendingRpc = this.#getPendingRpcs(path.at(-1)!).findLast(
-        ({ message, replySentAt }) => message.body.type === type && replySentAt === undefined,
+        ({ message, arrivedAt, replySentAt }) =>
+          arrivedAt !== undefined &&
+          replySentAt === undefined &&
+          hasSamePayload(message.body, request),
       );
       const next = pendingRpc?.message.dest;
       if (next === node) return path;

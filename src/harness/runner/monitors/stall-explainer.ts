@@ -57,8 +57,6 @@ export interface InvalidReply {
 interface ExplainerContext {
   requests: PendingRequestTracker;
   invalidReplies: ReadonlyMap<EndpointId, InvalidReply>;
-  /** The type of request that nodes forward in a cycle, if a cycle was found. */
-  cycleType: unknown;
   loadBeganAt: Nanoseconds;
   replyTimeoutMs: number;
   causeOfMessageLoss:
@@ -130,12 +128,8 @@ export class StallExplainer {
 
   #describeWait(stall: Stall, activity: NodeActivity): string | undefined {
     if (!stall.awaitedRpc) return undefined;
-    const { requests, cycleType, causeOfMessageLoss } = this.#context;
+    const { requests, causeOfMessageLoss } = this.#context;
     const { message, requestedAt } = stall.awaitedRpc;
-    const { dest, body } = message;
-    if (body.type === cycleType) {
-      return `${stall.node} sent ${quote(body)} to ${dest}, and ${dest} sends the same request before it replies`;
-    }
     const wait = { ...stall, lossCause: causeOfMessageLoss?.(message, requestedAt) };
     return describeRpcWait(wait, (type) => requests.isTypeIgnored(type), activity);
   }
@@ -190,7 +184,7 @@ export function describeWaitCycle(cycle: readonly EndpointId[], request: Body): 
     (node, index) => `${node} waits for ${cycle[(index + 1) % cycle.length]}`,
   );
   const cycleText = cycle.length === 1 ? `${cycle[0]} waits for itself` : formatWordList(edges);
-  return `Request cycle: ${cycleText}. Each node sends ${quote(omitMsgId(request))} before it replies, so no reply is ever sent`;
+  return `Request cycle: ${cycleText}. Each node sent ${quote(omitMsgId(request))} and got no reply`;
 }
 
 /** Describes a reply that went to an endpoint other than the waiting client. */

@@ -268,7 +268,6 @@ export class UnresponsiveNodeDetector implements Journal {
     const explainer = new StallExplainer({
       requests: this.#requests,
       invalidReplies: this.#invalidReplies,
-      cycleType: cycle ? loop?.type : undefined,
       loadBeganAt: this.loadBeganAt,
       replyTimeoutMs,
       causeOfMessageLoss,
@@ -287,7 +286,7 @@ export class UnresponsiveNodeDetector implements Journal {
     const stalls = [...this.#statsByNode.values()].flatMap((stats) => [...stats.stalls.values()]);
     for (const { node, awaitedRpc } of [...stalls, ...this.#silences.values()]) {
       if (!awaitedRpc || awaitedRpc.message.body.type !== type) continue;
-      const cycle = this.#requests.findWaitCycle(node, type);
+      const cycle = this.#requests.findWaitCycle(node, awaitedRpc.message.body);
       if (cycle) return describeWaitCycle(cycle, awaitedRpc.message.body);
     }
     return undefined;

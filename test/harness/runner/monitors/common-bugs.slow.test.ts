@@ -141,7 +141,7 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
     broadcast(forwardAndWait, function* beforeRead({ peers: [next = ''] }) {
       yield { ask: next, body: { type: 'read' } };
     }),
-    /^Request cycle: n\d waits for n\d and n\d waits for n\d\. Each node sends \{"type":"read"\} before it replies/,
+    /^Request cycle: n\d waits for n\d and n\d waits for n\d\. Each node sent \{"type":"read"\} and got no reply/,
     { latency: 5 },
   ],
   [
