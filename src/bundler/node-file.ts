@@ -1,4 +1,4 @@
-import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join, relative } from 'node:path';
 import { UsageError } from '../node/wire/usage-error.ts';
 
@@ -36,6 +36,24 @@ const EXPORT_PATTERN =
 export function assertNotDirectory(path: string): void {
   if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return;
   throw new UsageError(`${path} is a directory. Specify a file.`);
+}
+
+/**
+ * Explains why a file can't be used, if the reason is the case of its extension.
+ *
+ * @param isKnown Returns whether the caller supports a lowercase extension.
+ * @throws UsageError if the extension would be supported in lowercase
+ */
+export function assertLowercaseExtension(
+  file: string,
+  isKnown = (extension: string) => moduleExtensions.has(extension),
+): void {
+  const extension = extname(file);
+  const lowercase = extension.toLowerCase();
+  if (extension === lowercase || !isKnown(lowercase) || !existsSync(file)) return;
+  throw new UsageError(
+    `${file} has the extension ${extension}, but extensions are case-sensitive. Rename the file to ${basename(file, extension)}${lowercase}.`,
+  );
 }
 
 /**
