@@ -50,14 +50,20 @@ export async function loadBuild(root: string) {
     return { options, schedule: options.schedule, history, journal, loadBeganAt, results };
   }
 
-  /** Assesses a test as a challenge, which for broadcast has the targets of 3d. */
+  /** Assesses a test as a challenge, which for broadcast has targets like those of 3d. */
   function assess(test: any, { workload, noHeal }: any): string[] {
-    const challenge = workload === 'broadcast' && !noHeal ? findChallenge('3d') : {};
+    // Short runs send few messages, so they need a lower target to miss it.
+    const bounds = findChallenge('3d').bounds.map((bound: any) =>
+      bound.unit ? bound : { ...bound, below: 0.5 },
+    );
+    const challenge = workload === 'broadcast' && !noHeal ? { bounds } : {};
     const { results } = test.outcome;
     const { passed, missed, reached } = assessChallenge(challenge, [{ ...test, results }]);
     // The first line of an invalid test repeats its headline.
     const lines = [...missed.slice(test.verdict.reason === null ? 0 : 1), ...reached];
-    return passed ? [...lines, 'The challenge passed'] : lines;
+    return [...lines, ...(passed ? ['The challenge passed'] : [])].flatMap((text) =>
+      text.split('\n'),
+    );
   }
 
   function explore({ outcome: { results } }: any, { seed }: any): string[] {

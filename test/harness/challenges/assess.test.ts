@@ -86,15 +86,25 @@ describe('assessChallenge', () => {
     expect(assessChallenge({}, [{ verdict: valid, results }]).passed).toBe(expected);
   });
 
-  it.each([
-    [createResults(1, 400, 1), 1],
-    [createResults(30, 400, 600), 3],
-    [createResults(30, 1, 1), -1],
-  ])('states the slowest path only after the missed latency targets: %#', (results, index) => {
-    const { missed } = assessChallenge(efficient, [
-      { verdict: valid, results, slowestPath: 'path' },
+  it.each<[number, number, number, string[]]>([
+    [1, 400, 1, ['median', 'path']],
+    [30, 400, 600, ['messages', 'use', 'median', 'maximum', 'path']],
+    [30, 1, 1, ['messages', 'use']],
+    [1, 1, 1, []],
+  ])('computes only the explanations that it prints: %d, %d, %d', (rate, median, max, words) => {
+    const computed: string[] = [];
+    const [use, path] = ['use', 'path'].map((text) => () => (computed.push(text), text));
+    const bounds = efficient.bounds!.map((item) => ({
+      ...item,
+      explain: item.unit ? path! : use!,
+    }));
+    const results = createResults(rate, median, max);
+    const run = { schedule: [], options: { workload: 'broadcast' } } as never;
+    const { missed } = assessChallenge({ bounds }, [
+      { verdict: valid, results, run, recording: {} as never },
     ]);
-    expect(missed.indexOf('path')).toBe(index);
+    expect(missed.map((line) => line.split(' ')[0])).toEqual(words);
+    expect(computed).toEqual(words.filter((word) => !word.startsWith('m')));
   });
 
   it('fails if every node stayed down until the end', () => {

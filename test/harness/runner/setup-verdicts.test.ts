@@ -9,7 +9,7 @@ type Mistake = 'unknown dest' | 'invalid line';
 type Moment = 'after init_ok' | 'before topology_ok' | 'after topology_ok' | 'later';
 
 /** Runs nodes that share their values. n1 makes one mistake, and n0 delays one setup reply. */
-function runTest(mistake: Mistake, moment: Moment, delays: Record<string, number>) {
+function runTest(mistake: Mistake, moment: Moment, delays: Partial<Record<string, number>>) {
   const clock = new SimulatedClock();
   const values: unknown[] = [];
   const host: Host = {

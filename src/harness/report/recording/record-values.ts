@@ -1,8 +1,6 @@
 import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
-import { getWorstLatency, type Results } from '../../checkers/checker.ts';
-import type { Evidence } from '../../checkers/finding.ts';
+import type { Results } from '../../checkers/checker.ts';
 import { hasType } from '../../checkers/finding-types.ts';
-import type { StaleValue } from '../../checkers/workloads/set-checker.ts';
 import { isClient } from '../../cluster/network/network.ts';
 import type { Nanoseconds } from '../../cluster/time/clock.ts';
 import type { ValueTracer } from '../../cluster/tracing/value-tracer.ts';
@@ -56,7 +54,7 @@ export interface ValuePath {
 /**
  * Adds the tracer's conclusions to the values and messages of a report.
  *
- * @returns The path of the slowest value and of each value that a finding refers to, by its `jsonKey`.
+ * @returns The path of each value that a finding refers to, by its `jsonKey`.
  */
 export function recordValues(
   tracer: ValueTracer,
@@ -78,11 +76,7 @@ export function recordValues(
   markNewValues(tracer, values, listings);
 
   const paths = new Map<unknown, ValuePath>();
-  const subjects: Evidence[] = [
-    ...results.findings.flatMap(({ evidence }) => evidence),
-    { value: findSlowestValue(results) },
-  ];
-  for (const { value, process = [] } of subjects) {
+  for (const { value, process = [] } of results.findings.flatMap(({ evidence }) => evidence)) {
     const key = value === undefined ? undefined : jsonKey(value);
     const recordedValue = values.get(key);
     if (!recordedValue) continue;
@@ -118,13 +112,6 @@ export function recordValues(
     paths.set(key, path);
   }
   return paths;
-}
-
-/** Returns the value that reads omitted for the longest time, unless a value was lost. */
-export function findSlowestValue(results: Results): unknown {
-  const stale =
-    getWorstLatency(results) && (results.workload['worst-stale'] as StaleValue[] | undefined);
-  return stale?.[0]?.element;
 }
 
 /** Returns the first value that nobody added in each node's last read, if the checker found any. */

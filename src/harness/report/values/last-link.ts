@@ -38,7 +38,7 @@ function findHop(path: ValuePath | undefined, node: EndpointId): RecordedMessage
 }
 
 /** Returns the messages that are known to have brought a value to a node, latest first. */
-export function findHops(path: ValuePath | undefined, node: EndpointId): RecordedMessage[] {
+function findHops(path: ValuePath | undefined, node: EndpointId): RecordedMessage[] {
   const hops: RecordedMessage[] = [];
   for (let hop = findHop(path, node); hop && !hops.includes(hop); hop = findHop(path, hop.src))
     hops.push(hop);

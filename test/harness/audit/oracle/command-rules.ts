@@ -1,9 +1,28 @@
-import { type Facts, isClient, sum } from './facts.ts';
+import { type Facts, isClient, type Message, sum } from './facts.ts';
+import { findFirstDelivery } from './path-rules.ts';
 import { isAbout, rule, type Rule, toNodes } from './rule.ts';
 import { getMissingValues, getStaleness, getValues } from './set-facts.ts';
 
-const getMessageRate = ({ messages, operations }: Facts) =>
-  messages.filter(({ src, dest }) => !isClient(src) && !isClient(dest)).length / operations.length;
+const getServerMessages = ({ messages }: Facts) =>
+  messages.filter(({ src, dest }) => !isClient(src) && !isClient(dest));
+
+const getMessageRate = (facts: Facts) => getServerMessages(facts).length / facts.operations.length;
+
+const getFirstDeliveries = (facts: Facts) =>
+  getValues(facts).flatMap((value) =>
+    facts.nodes.map((node) => findFirstDelivery(facts, value, node)),
+  );
+
+const SHARE = '(\\d+ \\([\\d.]+ %\\))';
+
+/** Checks a count and its percentage, such as `3 (7.5 %)`. Only all messages count as 100 %. */
+function isShare(facts: Facts, text: string, matches: (message: Message) => boolean): boolean {
+  const [count, percent] = text.match(/[\d.]+/g)!;
+  const messages = getServerMessages(facts);
+  const { length } = messages.filter(matches);
+  const share = length < messages.length ? Math.min(99.9, (100 * length) / messages.length) : 100;
+  return Number(count) === length && isAbout(percent!, share);
+}
 
 /** Checks a quantile of the times until all reads had a value. A missing value has no such time. */
 function isLatency(facts: Facts, share: number, ms: string): boolean {
@@ -33,6 +52,38 @@ export const CHALLENGE_RULES: Rule[] = [
     '(?:median|maximum) latency: not measured \\(target: below \\d+ ms\\)',
     ({ summary }) => !/^ *staleness /m.test(summary) || /missing on some/.test(summary),
   ),
+  rule(
+    `Of NUMBER messages, ${SHARE} delivered no value that was new to the receiver`,
+    ({ facts }, total, share) => {
+      const useful = new Set(getFirstDeliveries(facts));
+      return (
+        Number(total) === getServerMessages(facts).length &&
+        isShare(facts, share, (message) => !useful.has(message))
+      );
+    },
+  ),
+  rule(
+    `${SHARE} (?:was|were) sent after every value had reached every node, at TIME`,
+    ({ facts }, share, time) => {
+      const deliveries = getFirstDeliveries(facts);
+      if (deliveries.includes(undefined)) return false;
+      const last = deliveries.toSorted((a, b) => b!.arrivalIndex - a!.arrivalIndex)[0]!;
+      return (
+        isAbout(time, last.arrivals[0]!) &&
+        isShare(facts, share, ({ sendIndex }) => sendIndex > last.arrivalIndex)
+      );
+    },
+  ),
+  rule('Busiest senders: TEXT', ({ facts }, text) => {
+    const named = [...text.matchAll(new RegExp(`(n\\d+) with ${SHARE}`, 'g'))];
+    const countFrom = (node: string) =>
+      getServerMessages(facts).filter(({ src }) => src === node).length;
+    const least = Math.min(...named.map(([, node]) => countFrom(node!)));
+    return (
+      named.every(([, node, share]) => isShare(facts, share!, ({ src }) => src === node)) &&
+      facts.nodes.every((node) => toNodes(text).includes(node) || countFrom(node) <= least)
+    );
+  }),
   rule(
     'No final read succeeded, so the test does not show that the nodes meet the goal',
     ({ facts }) => facts.finalReads.length === 0,

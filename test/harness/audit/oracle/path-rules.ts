@@ -1,6 +1,6 @@
-import { type Facts, isClient, isNode, type Message } from './facts.ts';
+import { type Facts, isClient, isNode, type Message, sum } from './facts.ts';
 import { isAbout, rule, type Rule, toNodes } from './rule.ts';
-import { countsAsDelivery, getAdd, getCarriers, getStaleness, getValues } from './set-facts.ts';
+import { countsAsDelivery, getAdd, getCarriers, getValues } from './set-facts.ts';
 
 /** Matches a list such as `2 "push" messages from n1 and 1 "ack" message from n0`. */
 export const COUNTS = String.raw`(\d+ "\w+" messages?(?:(?: from |, | and )(?:\d+ "\w+" messages?|\d+ more(?: types)?|n\d+|clients|a client))*)`;
@@ -68,6 +68,12 @@ export const getListings = (facts: Facts, value: unknown, node: string): Message
         countsAsDelivery(facts, message)),
   );
 };
+
+/** Returns the message that first brought a value to a node. */
+export const findFirstDelivery = (facts: Facts, value: unknown, node: string) =>
+  getListings(facts, value, node)
+    .filter(({ arrivals }) => arrivals.length > 0)
+    .toSorted((a, b) => a.arrivalIndex - b.arrivalIndex)[0];
 
 /** The statements about what a node did with a value. */
 export const PATH_RULES: Rule[] = [
@@ -139,13 +145,25 @@ export const PATH_RULES: Rule[] = [
     },
   ),
   rule(
-    'The slowest value, NUMBER, reached NODE in NUMBER hops?: (n\\d+(?: → n\\d+ \\(\\d+ ms\\))+)',
-    ({ facts }, text, last, hopCount, path) => {
+    'The slowest value, NUMBER, reached NODE in NUMBER hops?: (n\\d+(?: → n\\d+ \\(\\d+ ms\\))+)\\. It spent NUMBER ms of that time waiting at nodes',
+    ({ facts }, text, last, hopCount, path, waitMs) => {
       const value = Number(text);
       const add = getAdd(facts, value);
       const nodes = toNodes(path);
       const delays = [...path.matchAll(/(\d+) ms/g)].map(([, ms]) => ms!);
-      const longest = Math.max(...getValues(facts).map((other) => getStaleness(facts, other)));
+      const arrivals = getValues(facts).flatMap((other) =>
+        facts.nodes.flatMap((node) => {
+          const at = findFirstDelivery(facts, other, node)?.arrivals[0];
+          return at === undefined
+            ? []
+            : facts.getHandlingTime(node, at) - getAdd(facts, other).start;
+        }),
+      );
+      const longest = Math.max(...arrivals) * 1000;
+      const flights = nodes.map((node) => {
+        const { sentAt, arrivals: times } = findFirstDelivery(facts, value, node)!;
+        return (times[0]! - sentAt) * 1000;
+      });
       const getDelays = (node: string, sender?: string) =>
         getListings(facts, value, node)
           .filter(({ src }) => (sender ?? src) === src)
@@ -153,7 +171,8 @@ export const PATH_RULES: Rule[] = [
             arrivals.map((at) => (facts.getHandlingTime(node, at) - add.start) * 1000),
           );
       return (
-        getStaleness(facts, value) > longest - 1 &&
+        isAbout(delays.at(-1)!, longest) &&
+        isAbout(waitMs, longest - sum(flights)) &&
         String([nodes[0], nodes.at(-1), delays.length]) === String([add.node, last, hopCount]) &&
         delays.every((ms, index) => {
           const node = nodes[index + 1]!;

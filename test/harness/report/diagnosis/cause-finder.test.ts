@@ -44,6 +44,7 @@ function explain(
     paths: new Map(),
     tracer: { carries: () => false },
     allMessages: undefined,
+    valueKeys: [],
     inventedValues: new Map(),
     kills: listKills({ options, schedule }, [], Infinity),
   };
