@@ -90,10 +90,13 @@ describe('the audit of a statement about a path, a log, a reply, or a command', 
   const slow = { latency: 700 };
 
   it.each<[RegExp, Partial<Recipe>, object]>([
-    [/(?<=got it at )\d/, { relays: false }, {}],
-    [/(?<=never sent it to .* sent )\d+/, { relays: false }, {}],
+    [/(?<=got it at )\d/, { flaw: 'hoards' }, {}],
+    [/(?<=from a client at )\d(?=.*, and sent it)/, { relays: false }, {}],
+    [/(?<=once to n)\d/, { relays: false }, {}],
+    [/(?<=the last of them at )\d/, { relays: false }, {}],
+    [/(?<=it had received was .* at )\d/, { relays: false }, {}],
+    [/(?<=After that, "ack" from n\d at )\d/, { relays: false, repair: 'retries' }, {}],
     [/(?<=The link healed at )\d/, {}, { schedule: [partition] }],
-    [/(?<=healed .* sent )\d+/, {}, { schedule: [partition] }],
     [/(?<=In between, it received )\d+/, { flaw: 'replaces', repair: 'full state' }, {}],
     [/(?<=The last read from n)\d(?= returned)/, { flaw: 'nullifies' }, { nodeCount: 2 }],
     [/\d+(?= "push" messages between nodes had the same body)/, { flaw: 'empties' }, {}],

@@ -15,6 +15,7 @@ export interface Recipe {
   flaw?:
     | 'ignores'
     | 'withholds'
+    | 'hoards'
     | 'forgets'
     | 'replaces'
     | 'nullifies'
@@ -55,7 +56,9 @@ function createReplica(recipe: Recipe, input: NodeInput, send: Send): Record<str
   const isUnlucky = (item: Item) => /[15]$/.test(String(item));
   const push = (dest: string, candidates: Item[]) => {
     const values = candidates.filter(
-      (item) => (recipe.relays || own.has(item)) && !(flaw === 'withholds' && isUnlucky(item)),
+      (item) =>
+        (own.has(item) || (recipe.relays && !(flaw === 'hoards' && isUnlucky(item)))) &&
+        !(flaw === 'withholds' && isUnlucky(item)),
     );
     const sent = flaw === 'empties' ? [] : values;
     const fields = recipe.isEncoded ? { packed: btoa(JSON.stringify(sent)) } : { values: sent };

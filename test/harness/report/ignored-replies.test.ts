@@ -42,8 +42,8 @@ it('the excerpt shows the reply that first delivered a missing value', async () 
   expect(summary).toMatch(/excerpt[^]*pull_ok.*77/);
 });
 
-it('the headline and the log say that an ignored reply may have been late', async () => {
+it('the headline names an ignored reply, and the log says that it may have been late', async () => {
   const { summary, logs } = await run();
-  expect(summary).toContain('Either the request had already timed out');
+  expect(summary).toMatch(/"pull_ok" message that arrived at n1 from n0 at \S+ s listed 77/);
   expect(logs[0]?.text).toContain('The request may have timed out');
 });

@@ -155,17 +155,23 @@ export class ValueTracer {
     return status === 'request' || (status === 'proven' && !this.#hasHiddenChannel);
   }
 
+  /** Returns the added values that a message lists, in fields that aren't rejected so far. */
+  listValues({ src, dest, body }: NetworkMessage): Mention[] {
+    const mentions: Mention[] = [];
+    forEachPart(body, this.#getRoot(src, dest, body), (field, part) => {
+      const key = jsonKey(part);
+      if (this.#options.isAdded(key)) mentions.push({ key, field });
+      return false;
+    });
+    return mentions;
+  }
+
   /**
    * Returns whether a message has a value in a field that may deliver values. A field that only
    * repeats values, such as that of a repair message, is never proven.
    */
-  carries({ src, dest, body }: NetworkMessage, key: unknown): boolean {
-    let isFound = false;
-    forEachPart(body, this.#getRoot(src, dest, body), (field, part) => {
-      isFound ||= mayDeliver(field) && jsonKey(part) === key;
-      return false;
-    });
-    return isFound;
+  carries(message: NetworkMessage, key: unknown): boolean {
+    return this.listValues(message).some((item) => item.key === key && mayDeliver(item.field));
   }
 
   /** Whether a node can be assumed to lack a value that no message to it has listed. */

@@ -19,7 +19,6 @@ import { type ClientActivity, formatValue } from './record-operations.ts';
 /** A message from a node or a service that listed a value that hadn't arrived at its receiver. */
 export interface Carrier {
   message: RecordedMessage;
-  isReply: boolean;
   /** Whether the field that listed the value is known to deliver values. */
   isProven: boolean;
 }
@@ -154,9 +153,9 @@ function findCarriers(
   key: unknown,
   listings: readonly ListingMessage[],
 ): Carrier[] {
-  return listings.flatMap(({ message, news, isReply }) => {
+  return listings.flatMap(({ message, news }) => {
     const fields = news.flatMap((mention) => (mention.key === key ? mention.field : []));
     if (isClient(message.src) || fields.every(({ status }) => status === 'rejected')) return [];
-    return { message, isReply, isProven: fields.some((field) => tracer.isProven(field)) };
+    return { message, isProven: fields.some((field) => tracer.isProven(field)) };
   });
 }

@@ -16,23 +16,13 @@ export function formatShortList(items: readonly string[], rest = 'more'): string
   );
 }
 
-/** Counts messages by type: `3 "gossip" messages and 1 "gossip_ok" message`. */
-export function countByType(
-  messages: readonly Counted[],
-  getSuffix: (group: readonly Counted[]) => string = () => '',
-): string {
-  const counts = [...groupBy(messages, ({ type }) => type)].map(
-    ([type, group]) =>
-      formatCountedNoun(group.length, `${JSON.stringify(type)} message`) + getSuffix(group),
-  );
-  return formatShortList(counts, 'more types');
-}
-
 /** Counts messages by type, and names their senders: `3 "gossip" messages from n1 and n2`. */
 export function countByTypeWithSenders(messages: readonly Counted[]): string {
-  return countByType(messages, (group) => {
+  const counts = [...groupBy(messages, ({ type }) => type)].map(([type, group]) => {
     const clients = group.length === 1 ? 'a client' : 'clients';
     const senders = new Set(group.map(({ src }) => (isClient(src) ? clients : src)));
-    return ` from ${formatShortList([...senders])}`;
+    const count = formatCountedNoun(group.length, `${JSON.stringify(type)} message`);
+    return `${count} from ${formatShortList([...senders])}`;
   });
+  return formatShortList(counts, 'more types');
 }

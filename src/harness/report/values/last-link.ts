@@ -15,6 +15,8 @@ export interface LastLink {
   /** A node that had the value, and a node that is missing it. */
   source: EndpointId;
   target: EndpointId;
+  /** Whether `source` passed on other nodes' values to `target`. */
+  isRelay: boolean;
   /** The messages that are known to have brought the value to `source`, latest first. */
   hops: RecordedMessage[];
   /** The message that delivered the value to a node that is missing it, or the last to list it. */
@@ -50,10 +52,11 @@ function findHops(path: ValuePath | undefined, node: EndpointId): RecordedMessag
  * again, chooses a link that could have carried the value instead.
  */
 export function findLastLink(
-  { allMessages, messages, kills }: Pick<RecordedRun, 'allMessages' | 'messages' | 'kills'>,
+  recording: Pick<RecordedRun, 'allMessages' | 'messages' | 'kills' | 'values'>,
   run: Pick<SavedRunRecord, 'options' | 'schedule'>,
   { path, origin, lacking }: MissingValue,
 ): LastLink {
+  const { allMessages, messages, kills, values } = recording;
   const carriers = path?.carriers.map(({ message }) => message) ?? [];
   const list = allMessages ?? messages.list;
   const attempts = carriers.filter(({ dest }) => lacking.includes(dest));
@@ -68,8 +71,17 @@ export function findLastLink(
       .toSorted((a, b) => b.firstAt - a.firstAt || b.messageId! - a.messageId!)
       .map((holder) => [holder.node, holder]),
   );
-  const senders = [...holders.keys()].filter(
+  const keepers = [...holders.keys()].filter(
     (node) => !lacking.includes(node) && !path?.missingFrom.includes(node),
+  );
+  const nodes = getTestNodeIds(run.options);
+  const relayed = list.filter(({ src, newValues }) =>
+    newValues?.some((index) => nodes[values!.list[index]!.node] !== src),
+  );
+  // A node may not be meant to relay, unless the origin can't deliver the value anymore.
+  const needsRelay = run.options.noHeal || !keepers.includes(origin);
+  const senders = keepers.filter(
+    (id) => id === origin || needsRelay || relayed.some(({ src }) => src === id),
   );
   const chances = list.filter(
     ({ src, dest, sentAt }) =>
@@ -93,7 +105,8 @@ export function findLastLink(
     : sent && !hasArrived(sent)
       ? findMessageLossCause(sent, toSeconds(sent.sentAt), schedule)?.fault
       : undefined;
-  return { source, target, hops, attempt, fault: fault?.to === NEVER ? undefined : fault };
+  const isRelay = relayed.some(isOnLink);
+  return { source, target, isRelay, hops, attempt, fault: fault?.to === NEVER ? undefined : fault };
 }
 
 /** Finds a link that the nodes used at any time, in either direction, or else one in the topology. */

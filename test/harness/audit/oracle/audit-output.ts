@@ -5,6 +5,7 @@ import { EXCERPT_RULES } from './excerpt-rules.ts';
 import { Facts, type Transcript } from './facts.ts';
 import { LASTING_RULES } from './lasting-rules.ts';
 import { LOSS_RULES } from './loss-rules.ts';
+import { ORIGIN_RULES } from './origin-rules.ts';
 import { PATH_RULES } from './path-rules.ts';
 import { REPLY_RULES } from './reply-rules.ts';
 import { REPORT_RULES } from './report-rules.ts';
@@ -84,7 +85,7 @@ export async function auditOutput(output: Output): Promise<Statement[]> {
       LASTING_RULES,
       createControlRules(rerun),
     ].flat(),
-    ...(facts.isSet ? [...SET_RULES, ...LOSS_RULES, ...PATH_RULES] : []),
+    ...(facts.isSet ? [...SET_RULES, ...LOSS_RULES, ...ORIGIN_RULES, ...PATH_RULES] : []),
     ...(facts.isCounter ? COUNTER_RULES : []),
   ];
   const rows = splitRows(summary);
@@ -108,7 +109,7 @@ export async function auditOutput(output: Output): Promise<Statement[]> {
         break;
       }
       const [sentence, ...parts] = found.pattern.exec(text)!;
-      const isTrue = await found.isTrue({ facts, label, summary }, ...parts);
+      const isTrue = await found.isTrue({ facts, label, summary, line }, ...parts);
       statements.push({ verdict: isTrue ? 'true' : 'false', label, text: sentence });
       rest = rest.slice(sentence.length);
     }

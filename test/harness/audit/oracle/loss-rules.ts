@@ -1,5 +1,5 @@
 import type { Facts, Message } from './facts.ts';
-import { describesLaterMessages, findHealing, getListings, LATER } from './path-rules.ts';
+import { findHealing, getListings } from './path-rules.ts';
 import { isAbout, rule, type Rule, toNodes } from './rule.ts';
 import {
   countsAsDelivery,
@@ -63,18 +63,19 @@ function findListings(facts: Facts, value: string, type: string, src: string, de
 
 /** Returns the last message that carried a value to a node, if it fits the description. */
 function findLastAttempt(facts: Facts, value: number, parts: string[]): Message | undefined {
-  const [src, dest, time, reason, attempts = '1'] = parts;
+  const [src, dest, time, reason, attempts] = parts;
   const carriers = getCarriers(facts, value, dest!);
   const last = carriers.at(-1);
   const isLast = last !== undefined && last.src === src && isAbout(time!, last.sentAt);
-  return isLast && isLost(last, facts, reason) && carriers.length === Number(attempts)
+  return isLast &&
+    isLost(last, facts, reason) &&
+    carriers.length === Number(attempts ?? carriers.length)
     ? last
     : undefined;
 }
 
 const ABSENCE = '(?:Value NUMBER never reached NODES|No read from NODES included value NUMBER)';
 const DROP = '(?:was lost \\(([^)]+)\\)|did not arrive)';
-const GUESS = 'Either (?:the request had already timed out, the reply|the message) was not handled';
 
 /** Defines a rule for a sentence that starts by saying that nodes never had a value. */
 function absenceRule(
@@ -98,34 +99,30 @@ export const LOSS_RULES: Rule[] = [
     nodes.every((node) => getCarriers(facts, value, node).length === 0),
   ),
   absenceRule(
-    `: NODE got it at TIME, but never sent it to NODE\\. ${LATER}`,
-    (facts, value, nodes, src, time, dest, ...later) =>
+    ': NODE got it at TIME, but never sent it to NODE',
+    (facts, value, nodes, src, time, dest) =>
+      facts.adds.some(
+        ({ node, input }) =>
+          node !== src && getListings(facts, input, dest).some((message) => message.src === src),
+      ) &&
       nodes.includes(dest) &&
       getCarriers(facts, value, dest).length === 0 &&
       getListings(facts, value, src)
         .flatMap(({ arrivals }) => arrivals.map((at) => facts.getHandlingTime(src, at)))
-        .some(
-          (at) => isAbout(time, at) && describesLaterMessages(facts, value, [src, dest], at, later),
-        ),
+        .some((at) => isAbout(time, at)),
   ),
   absenceRule(
-    `: the message that NODE sent to NODE at TIME ${DROP}(?:\\. It was the last of NUMBER attempts)?\\. The link healed at TIME\\. ${LATER}`,
-    (facts, value, _, src, dest, time, reason, attempts = '1', healed, ...later) => {
+    `: the message that NODE sent to NODE at TIME ${DROP}(?:\\. It was the last of NUMBER attempts)?(?:\\. The link healed at TIME)?`,
+    (facts, value, _, src, dest, time, reason, attempts, healed) => {
       const last = findLastAttempt(facts, value, [src, dest, time, reason, attempts]);
-      if (!last) return false;
+      if (!last || healed === undefined) return last !== undefined;
       // The partition can start while the message is in flight.
       const times = [last.sentAt, last.sentAt + facts.transcript.options.latency / 1000];
       const end = times
         .map((at) => findHealing(facts, src, dest, at))
         .find((at, i) => at > times[i]!);
-      return (
-        isAbout(healed, end!) && describesLaterMessages(facts, value, [src, dest], end!, later)
-      );
+      return isAbout(healed, end!);
     },
-  ),
-  absenceRule(
-    `: the message that NODE sent to NODE at TIME ${DROP}(?:\\. It was the last of NUMBER attempts|, and no other message carried it (?:there|to n\\d+))`,
-    (facts, value, _, ...parts) => findLastAttempt(facts, value, parts) !== undefined,
   ),
   absenceRule(
     ': (only )?NODES had the value, and (?:it was|they were) killed ((?:at|between) [\\d.]+ s(?:(?:,| and| at| between| [\\d.]+ s))*)',
@@ -136,10 +133,8 @@ export const LOSS_RULES: Rule[] = [
       ),
   ),
   absenceRule('', () => true),
-  // This says what the harness can't tell, and nothing about the run.
-  rule('The messages do not show whether it arrived there'),
   rule(
-    `The "(\\w+)" message that arrived at NODE from NODE at TIME listed NUMBER(?:(, but it came after the last read there)|\\. ${GUESS}, the value was dropped, or the message did not carry it|(?=\\. The last read))`,
+    `The "(\\w+)" message that arrived at NODE from NODE at TIME listed NUMBER(, but it came after the last read there)?`,
     ({ facts }, type, dest, src, time, value, late) =>
       findListings(facts, value, type, src, dest).some(
         ({ arrivals: [at] }) =>
@@ -154,7 +149,7 @@ export const LOSS_RULES: Rule[] = [
       ),
   ),
   rule(
-    `NODE received value NUMBER from NODE in a "(\\w+)" message at TIME, (?:(which was after the last read from n\\d+)|but its last read did not include the value(?:\\. ${GUESS}, or the value was dropped|(?=\\. The last read)))`,
+    `NODE received value NUMBER from NODE in a "(\\w+)" message at TIME, (?:(which was after the last read from n\\d+)|but its last read did not include the value)`,
     ({ facts }, dest, value, src, type, time, late) =>
       lacks(facts, dest, Number(value)) &&
       findListings(facts, value, type, src, dest).some((message) => {

@@ -3,7 +3,7 @@ import { isAbout, rule, type Rule, toNodes } from './rule.ts';
 import { countsAsDelivery, getAdd, getCarriers, getValues } from './set-facts.ts';
 
 /** Matches a list such as `2 "push" messages from n1 and 1 "ack" message from n0`. */
-export const COUNTS = String.raw`(\d+ "\w+" messages?(?:(?: from |, | and )(?:\d+ "\w+" messages?|\d+ more(?: types)?|n\d+|clients|a client))*)`;
+const COUNTS = String.raw`(\d+ "\w+" messages?(?:(?: from |, | and )(?:\d+ "\w+" messages?|\d+ more(?: types)?|n\d+|clients|a client))*)`;
 
 /** Returns whether such a list accounts for exactly these messages. */
 function counts(text: string, messages: Message[]): boolean {
@@ -24,28 +24,6 @@ function counts(text: string, messages: Message[]): boolean {
       const isNamed = named.every((id) => real.has(id)) && named.length + more === real.size;
       return group.length === Number(count) && (senders === undefined || isNamed);
     })
-  );
-}
-
-/** Matches the sentence about the later messages on a link. It has five groups. */
-export const LATER = `After that, NODE sent (?:nothing to NODE|${COUNTS} to NODE without the value)`;
-
-/** Checks that sentence. `link` is the link that the sentence before it names. */
-export function describesLaterMessages(
-  facts: Facts,
-  value: number,
-  link: string[],
-  since: number,
-  [src, silent, text = '', dest = silent]: string[],
-): boolean {
-  const later = facts.messages.filter(
-    (message) => message.src === src && message.dest === dest && message.sentAt > since - 5e-7,
-  );
-  const carriers = getCarriers(facts, value, dest!);
-  return (
-    String(link) === String([src, dest]) &&
-    counts(text, later) &&
-    !later.some((message) => carriers.includes(message))
   );
 }
 

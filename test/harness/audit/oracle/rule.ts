@@ -7,6 +7,8 @@ export interface Context {
   label: string;
   /** The whole terminal summary. */
   summary: string;
+  /** The whole line that has the sentence. */
+  line?: string;
 }
 
 /** A form of sentence, and a test of its captured parts. Advice has no test. */

@@ -42,13 +42,13 @@ function explain(
     traffic: new TrafficSummary(),
     inEvidence,
     paths: new Map(),
-    tracer: { carries: () => false },
+    tracer: {} as never,
     allMessages: undefined,
     valueKeys: [],
     inventedValues: new Map(),
     kills: listKills({ options, schedule }, [], Infinity),
   };
-  const findCause = createCauseFinder(recording, { options, schedule }, []);
+  const findCause = createCauseFinder(recording, { options, schedule } as never, []);
   return findCause({ picture: { kind: 'log', rows, polls: [{ process: 1, event: 2 }] } });
 }
 

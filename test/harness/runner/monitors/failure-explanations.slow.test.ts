@@ -52,7 +52,7 @@ type Case = [flaws: Flaws, faults?: Fault[]];
  */
 const replicationCases: [says: string, wrong: Case, right: Case][] = [
   [
-    'No read from n1 included value 0. The "gossip" message that arrived at n1 from n0 at 0.10 s listed 0.',
+    'No read from n1 included value 0. The "gossip" message that arrived at n1 from n0 at 0.10 s listed 0',
     [{ ignoresOthers: true }],
     [{}],
   ],

@@ -1,0 +1,69 @@
+import { type Facts, isClient, type Message } from './facts.ts';
+import { getListings } from './path-rules.ts';
+import { type Context, isAbout, rule, type Rule, toNodes } from './rule.ts';
+import { getAdd, getCarriers } from './set-facts.ts';
+
+const ADDED = 'NODE got the value from a client at TIME';
+const DELIVERY = '"(\\w+)" from (n\\d+|a client) at TIME';
+
+/** Returns the value that the line is about, if it reached the node from a client at that time. */
+function findValue({ facts, line = '' }: Context, node: string, time: string): number | undefined {
+  const [, unreached, unread] = /Value (\d+) never reached|included value (\d+)/.exec(line)!;
+  const value = Number(unreached ?? unread);
+  const request = getCarriers(facts, value, node).find(({ src }) => isClient(src))!;
+  const isAdded = getAdd(facts, value).node === node && isAbout(time, request.arrivals[0]!);
+  return isAdded ? value : undefined;
+}
+
+const getSends = (facts: Facts, value: number, node: string): Message[] =>
+  facts.nodes
+    .flatMap((dest) => (dest === node ? [] : getListings(facts, value, dest)))
+    .filter(({ src }) => src === node)
+    .toSorted((a, b) => a.sendIndex - b.sendIndex);
+
+/** Lists every delivery to a node in journal order, including duplicates. */
+function getDeliveries({ transcript: { journal, loadBeganAt } }: Facts, node: string) {
+  const sent = new Map(journal.filter(({ dest }) => dest === node).map((line) => [line.id, line]));
+  return journal.flatMap(({ type, id, time }, index) =>
+    type === 'recv' && sent.has(id)
+      ? { ...sent.get(id), index, at: (time - loadBeganAt) / 1e9 }
+      : [],
+  );
+}
+
+const isDelivery = (delivery: any, [type, src, time]: string[]) =>
+  delivery?.body.type === type &&
+  (isClient(delivery.src) ? 'a client' : delivery.src) === src &&
+  isAbout(time!, delivery.at);
+
+/** The statements about the node that got a missing value from a client. */
+export const ORIGIN_RULES: Rule[] = [
+  rule(`${ADDED}, and never sent it to another node`, (context, node, time) => {
+    const value = findValue(context, node, time);
+    return value !== undefined && getSends(context.facts, value, node).length === 0;
+  }),
+  rule(
+    `${ADDED}, and sent it in ("[^:]+) messages: ([^.]+)\\. It sent the last of them at TIME, when the last message that it had received was ${DELIVERY}(?:\\. After that, ${DELIVERY} listed the value)?`,
+    (context, node, time, types, list, lastTime, ...parts) => {
+      const { facts } = context;
+      const value = findValue(context, node, time);
+      if (value === undefined) return false;
+      const sends = getSends(facts, value, node).filter(({ body }) => types.includes(body.type));
+      const claimed = list.split('; ').flatMap((clause) => {
+        const count = clause.startsWith('once') ? 1 : Number.parseInt(clause, 10);
+        return toNodes(clause).flatMap((dest) => Array(count).fill(dest));
+      });
+      const last = sends.at(-1)!;
+      const deliveries = getDeliveries(facts, node);
+      const before = deliveries.findLast(({ index }) => index < last.sendIndex);
+      const isMention = ({ index, body: { values, acked, have } }: any) =>
+        index > last.sendIndex && [values, acked, have].flat().includes(value);
+      return (
+        String(claimed.toSorted()) === String(sends.map(({ dest }) => dest).toSorted()) &&
+        isAbout(lastTime, last.sentAt) &&
+        isDelivery(before, parts) &&
+        (!parts[3] || deliveries.filter(isMention).some((item) => isDelivery(item, parts.slice(3))))
+      );
+    },
+  ),
+];
