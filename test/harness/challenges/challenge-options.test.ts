@@ -18,3 +18,10 @@ it('generateChallengeOptions keeps an explicit seed and terminates for a single 
   expect(generateChallengeOptions({ workload, ...runs[0], seed: 7 }).seed).toBe(7);
   expect(generateChallengeOptions({ workload, ...runs[0], nodeCount: 1 }).nodeCount).toBe(1);
 });
+
+it('generateChallengeOptions avoids a partition that lasts for a whole short test', () => {
+  for (let attempt = 0; attempt < 20; attempt++) {
+    const options = generateChallengeOptions({ workload, ...runs[0], timeLimit: 2 });
+    expect(resolveFaultSchedule(options)[0]!.to).toBeLessThan(2);
+  }
+});
