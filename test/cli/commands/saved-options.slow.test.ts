@@ -201,7 +201,7 @@ it('a report in an older format keeps the result of the control run when it is r
 });
 
 it('the warning about instant services prints a command with latency and the same files', async () => {
-  const warning = "requests couldn't overlap";
+  const warning = 'Services replied instantly';
   const bin = join(root, 'machines/how-to/shared-counter.ts');
   const first = await run(
     `challenge 4 --bin ${bin} --simulate --time-limit 1 --seed 1 --schedule faults.json --operations adds.json`,

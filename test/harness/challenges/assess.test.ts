@@ -119,7 +119,7 @@ describe('assessChallenge', () => {
     ];
     const results = { ...(createResults(1, 1, 1) as object), findings } as never;
     const { missed } = assessChallenge({}, [{ verdict: valid, results }]);
-    expect(missed).toEqual(['A node stopped replying: n0 and n1 wait for each other']);
+    expect(missed).toEqual(['A node did not reply in time: n0 and n1 wait for each other']);
   });
 
   it('reports a message loop as the reason that nodes stopped replying', () => {
@@ -135,11 +135,11 @@ describe('assessChallenge', () => {
       assessChallenge({}, tests).missed;
     const [loop, unserved] = findings;
     expect(getMissedTargets(createTest(...findings))).toEqual([
-      'A node stopped replying: n0 sent n1 2000 times the same',
+      'A node did not reply in time: n0 sent n1 2000 times the same',
     ]);
     // A loop in one test does not explain a stall in another test.
     expect(getMissedTargets(createTest(loop!), createTest(unserved!))).toEqual([
-      'A node stopped replying: n0 waits for n1',
+      'A node did not reply in time: n0 waits for n1',
     ]);
   });
 

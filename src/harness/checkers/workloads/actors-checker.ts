@@ -50,7 +50,7 @@ interface AppliedEvents {
 const MAX_OVERDUE_MS = 2000;
 
 const REPLAY_ADVICE =
-  'The machine probably depends on data that is not persisted, such as a module variable or random bytes that an ID library caches (replace a library such as nanoid with crypto.randomUUID())';
+  'Check whether the machine depends on data that is not persisted, such as a module variable or random bytes that an ID library caches (replace a library such as nanoid with crypto.randomUUID())';
 
 /**
  * Checks durable actors: every acknowledged event is applied exactly once, every timer fires once

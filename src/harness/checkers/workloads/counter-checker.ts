@@ -17,7 +17,7 @@ import type { SumsDiagramData, SumsDiagramPoint } from '../anomaly-diagram.ts';
 const TOO_MANY_SUMS = 'Too many adds are indeterminate to compute the set of valid sums.';
 
 const DOUBLED_SUM_HINT =
-  'The final read is exactly twice the expected sum, so every add was probably counted twice. ' +
+  'The final read is exactly twice the expected sum. ' +
   'Check whether a node applies an add both locally and on receipt, or adds a total that already includes it.';
 
 /** Maximum number of ranges or node names that a message lists. */

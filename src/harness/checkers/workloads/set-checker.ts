@@ -134,7 +134,7 @@ export class SetChecker implements Checker {
         reportUnexpected('repeated', 'Reads returned values more than once.', this.#repeated),
         reportUnexpected(
           'invented',
-          'Reads returned values that were never added.',
+          'Reads returned values that had not been added.',
           this.#neverAdded,
         ),
         reportPartiallyReplicated(partiallyReplicated),

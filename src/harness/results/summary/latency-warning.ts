@@ -20,9 +20,7 @@ export function buildLatencyWarningRows(
   formatCommand: (options: TestOptions) => string,
 ): Row[] {
   return [
-    ...formatWarningRows([
-      "Services replied instantly, so requests couldn't overlap. To test for races, add latency:",
-    ]),
+    ...formatWarningRows(['Services replied instantly. To test for races, add latency:']),
     ['', formatCommand({ ...options, latency: SUGGESTED_LATENCY_MS }), 'copy'],
   ];
 }

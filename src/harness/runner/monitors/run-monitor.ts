@@ -120,7 +120,7 @@ export class RunMonitor {
   /** Records a reply to a client that has already timed out and disconnected. */
   recordLateReply({ src, dest, body }: NetworkMessage): void {
     if (!isReply(body)) return;
-    this.#lateReply ??= `${src} sent the reply ${quote(body)} to ${dest} after that client had disconnected, as clients do after a timeout. Maelstrom ignores all later output from ${src} when this happens, so the test may fail there. Reply within 5 s, with an error if necessary`;
+    this.#lateReply ??= `${src} sent the reply ${quote(body)} to ${dest} after that client had disconnected, as clients do after a timeout. Maelstrom ignores all later output from ${src} when this happens, so the test may fail there. Reply before the timeout, with an error if necessary`;
   }
 
   /** Whether a message loop is suspected or confirmed. */
@@ -145,7 +145,7 @@ export class RunMonitor {
     const { nodeCount } = options;
     const noReplication = new Suspicion(
       'apart',
-      'The nodes sent no messages to each other or to a service, so a write to one node cannot reach the others. Check that nodes replicate their writes.',
+      'The nodes sent no messages to each other or to a service. Check that nodes replicate their writes.',
       true,
       true, // The nodes may share state outside the network, such as in a file.
     );
@@ -175,7 +175,7 @@ export class RunMonitor {
       if (unreadMs < BLOCKED_MS) continue;
       const explanation =
         `${node} did not read stdin for the last ${(unreadMs / 1000).toFixed(0)} s although messages were waiting. ` +
-        'A handler probably blocks the loop that reads stdin. Move sleeps, retry loops, and waits for replies to a separate thread or task';
+        'Check whether a handler blocks the loop that reads stdin. Move sleeps, retry loops, and waits for replies to a separate thread or task';
       addExplanation(blocked, explanation, { node });
       for (const evidence of timedOut.flatMap((finding) => finding.evidence)) {
         if (evidence.node === node) evidence.precededBy = [explanation];
@@ -196,12 +196,7 @@ export class RunMonitor {
     const lateMs = sumMs / Math.max(1, count);
     if (lateMs < OVERLOAD_DELAY_MS || lateMs < OVERLOAD_LATENCY_FRACTION * latency) return [];
     const latencyText = `Mean message latency was ${Math.round(latency + lateMs)} ms instead of the configured ${latency} ms`;
-    return [
-      [
-        'host',
-        `This computer was overloaded. ${latencyText}. Rerun the test when it is less busy.`,
-      ],
-    ];
+    return [['host', `${latencyText}. Check whether this computer is overloaded.`]];
   }
 
   #toWorkloadSeconds(time: Nanoseconds): number {

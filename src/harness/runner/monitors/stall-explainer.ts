@@ -80,17 +80,14 @@ export class StallExplainer {
     const missingText = replies.has(type)
       ? `to any ${type} request since ${this.#formatTime(stall.since)}`
       : `to ${formatCountedNoun(stall.timeoutCount, `${type} request`)}`;
-    const summary = `${stall.node} replied to ${repliedText}, but not ${missingText}`;
+    const lateReply = this.#describeLateReply(stall, type);
+    const summary = `${stall.node} replied to ${repliedText}, but not ${missingText}${lateReply ? ' before the client timeout' : ''}`;
     const cause =
       this.#findInvalidReply(stall) ??
       describeRejectedCas(stall) ??
       describeErrorReply(stall) ??
       this.#describeWait(stall, 'alive');
-    if (cause) return `${summary}. ${cause}`;
-    const lateReply = this.#describeLateReply(stall, type);
-    return lateReply
-      ? `${summary} before the client timeout. ${lateReply}`
-      : `${summary}. Check that its ${type} handler sends a reply`;
+    return `${summary}. ${cause ?? lateReply ?? `Check that its ${type} handler sends a reply`}`;
   }
 
   /**
@@ -114,7 +111,7 @@ export class StallExplainer {
     const next = first ? `. The next message it received was ${first}` : '';
     const requestText = request ? `, and the first unanswered request was ${request}` : '';
     const advice = isBusy
-      ? 'The node has been using CPU ever since. Check for an infinite loop'
+      ? 'The node kept using CPU. Check for an infinite loop'
       : 'Check whether the handler sleeps, waits for a lock, swallows an error, or returns without replying';
     return `${summary}${next}${requestText}. ${advice}`;
   }
@@ -162,7 +159,7 @@ function describeRejectedCas({
   if (!rejectedCas || rejectedCas.count < timeoutCount / 2) return undefined;
   const { message, reply } = rejectedCas.call;
   return (
-    `${message.dest} rejected ${quote(message.body)} (${String(reply?.text ?? quote(reply))}), and ${node} never replied to the client. ` +
+    `${message.dest} rejected ${quote(message.body)} (${String(reply?.text ?? quote(reply))}), and ${node} did not reply to the client in time. ` +
     'Check whether it stops after a failed cas, or retries a cas that cannot succeed'
   );
 }
@@ -209,11 +206,11 @@ export function describeMisdirectedReply(
     const sent = `${node} sent the reply ${quote(body)} to ${dest}`;
     return dest === client
       ? `${sent}, but the request of ${client} had msg_id ${quote(request.msg_id)}. Set in_reply_to to the request's msg_id`
-      : `${sent}, which sent no request with that msg_id, and never replied to ${quote(request)} from ${client}. Set dest to the request's src, and in_reply_to to its msg_id`;
+      : `${sent}, which sent no request with that msg_id, and did not reply in time to ${quote(request)} from ${client}. Set dest to the request's src, and in_reply_to to its msg_id`;
   }
   const sent =
     kind === 'second'
       ? `replied twice to request ${String(body.in_reply_to)} from ${dest}`
       : `replied to ${quote(otherRequest)} from ${dest} with ${quote(body.type)}`;
-  return `${node} ${sent}, and never replied to ${quote(request)} from ${client}. Check whether it stores the request in a variable that the next request overwrites`;
+  return `${node} ${sent}, and did not reply in time to ${quote(request)} from ${client}. Check whether it stores the request in a variable that the next request overwrites`;
 }

@@ -94,7 +94,7 @@ export async function auditOutput(output: Output): Promise<Statement[]> {
   for (const [label, line] of [
     ...rows.filter(([name]) => name !== 'stderr'),
     ...challenge.map(
-      (text) => ['challenge', text.replace(/^A node stopped replying: /, '')] as const,
+      (text) => ['challenge', text.replace(/^A node did not reply in time: /, '')] as const,
     ),
     ...exploration.map((text) => ['explore', text] as const),
     ['paragraph', paragraph.join(' ')] as const,

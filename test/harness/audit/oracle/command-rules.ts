@@ -108,7 +108,7 @@ export const EXPLORE_RULES: Rule[] = [
   rule('NUMBER ms until every read returned the value, with seed \\d+', ({ facts }, ms) =>
     isLatency(facts, 1, ms),
   ),
-  rule('NUMBER messages between nodes per operation, with seed \\d+', ({ facts }, rate) =>
+  rule('NUMBER messages per operation, with seed \\d+', ({ facts }, rate) =>
     isAbout(rate, getMessageRate(facts)),
   ),
 ];

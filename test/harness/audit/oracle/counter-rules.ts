@@ -72,10 +72,7 @@ export const COUNTER_RULES: Rule[] = [
     text.split(', ').every((item) => returned(facts, item.split(' at ')[1]!, item.split(' ')[0]!)),
   ),
   rule('The result is exactly twice the expected sum', ({ facts }) => isDoubled(facts)),
-  rule(
-    'The final read is exactly twice the expected sum, so every add was probably counted twice',
-    ({ facts }) => isDoubled(facts),
-  ),
+  rule('The final read is exactly twice the expected sum', ({ facts }) => isDoubled(facts)),
   rule(`${RANGES} expected; final reads: ([^.]+)`, ({ facts }, sums, reads) => {
     const results = facts.finalReads.map(({ result }) => String(result));
     const listed = reads === 'none succeeded' ? [] : reads.split(', ');

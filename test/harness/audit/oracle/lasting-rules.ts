@@ -51,7 +51,7 @@ const failsFinalOperations = (facts: Facts, nodes: string) =>
 /** The statements about runs with `--no-heal`. */
 export const LASTING_RULES: Rule[] = [
   rule(
-    '(?:[Aa]ll NUMBER nodes|NODES) stayed connected, and their final reads agree',
+    '(?:[Aa]ll NUMBER nodes|NODES) were connected at the end, and their final reads agree',
     ({ facts }, count, nodes = String(facts.nodes.slice(0, Number(count)))) =>
       agree(facts) &&
       listsCompared(facts, nodes) &&

@@ -129,7 +129,7 @@ export const PATH_RULES: Rule[] = [
       const add = getAdd(facts, value);
       const nodes = toNodes(path);
       const delays = [...path.matchAll(/(\d+) ms/g)].map(([, ms]) => ms!);
-      const arrivals = getValues(facts).flatMap((other) =>
+      const allDelays = getValues(facts).flatMap((other) =>
         facts.nodes.flatMap((node) => {
           const at = findFirstDelivery(facts, other, node)?.arrivals[0];
           return at === undefined
@@ -137,7 +137,7 @@ export const PATH_RULES: Rule[] = [
             : facts.getHandlingTime(node, at) - getAdd(facts, other).start;
         }),
       );
-      const longest = Math.max(...arrivals) * 1000;
+      const longest = Math.max(...allDelays) * 1000;
       const flights = nodes.map((node) => {
         const { sentAt, arrivals: times } = findFirstDelivery(facts, value, node)!;
         return (times[0]! - sentAt) * 1000;

@@ -98,7 +98,7 @@ const FINDINGS: [string, string, (facts: Facts) => unknown[], typeof getLackingN
   ],
   [
     'invented',
-    'Reads returned values that were never added',
+    'Reads returned values that had not been added',
     (facts) =>
       distinct(facts.reads.flatMap(({ result }) => result)).filter((item) => !getAdd(facts, item)),
     (facts, value) => findReaders(facts, (result) => result.includes(value)),

@@ -146,12 +146,10 @@ export const SHARED_RULES: Rule[] = [
     const most = count(facts.operations, ({ end }) => end <= timeLimit);
     return Number(rate) >= least / timeLimit - 0.051 && Number(rate) <= most / timeLimit + 0.051;
   }),
-  rule(
-    "Services replied instantly, so requests couldn't overlap\\. To test for races, add latency:",
-    ({ facts }) =>
-      getServerMessages(facts).every(
-        ({ src, sentAt, arrivals: [at = sentAt] }) => isNode(src) || at === sentAt,
-      ),
+  rule('Services replied instantly\\. To test for races, add latency:', ({ facts }) =>
+    getServerMessages(facts).every(
+      ({ src, sentAt, arrivals: [at = sentAt] }) => isNode(src) || at === sentAt,
+    ),
   ),
   rule('NUMBER (?:– +NUMBER s|s onward) +(\\S+) +TEXT', ({ facts }, from, to, kind, text) =>
     facts.faults.some(
@@ -193,7 +191,7 @@ export const SHARED_RULES: Rule[] = [
     ({ facts }) => getFailedReads(facts).length > 0,
   ),
   rule(
-    'The nodes sent no messages to each other or to a service, so a write to one node cannot reach the others',
+    'The nodes sent no messages to each other or to a service',
     ({ facts }) => getServerMessages(facts).length === 0,
   ),
   rule('No final read (?:succeeded|returned a sum)', ({ facts }) => facts.finalReads.length === 0),

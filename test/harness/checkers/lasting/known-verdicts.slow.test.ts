@@ -147,7 +147,9 @@ describe('a test with noHeal', () => {
   ])('does not call nodes cut off if they stay connected: %#', async (faults, lasted, subject) => {
     const { results } = await run('gossip', faults);
     expect(results.summary?.[0]).toEqual(['lasted', lasted]);
-    expect(results.success).toBe(`${subject} stayed connected, and their final reads agree`);
+    expect(results.success).toBe(
+      `${subject} were connected at the end, and their final reads agree`,
+    );
   });
 
   it.each([

@@ -245,3 +245,10 @@ it.each<[string, Step[]]>([
   for (const build of [buildFindingRows, buildShortFindingRows])
     expect(build(results, 'maelstrom').join()).not.toContain('does not fail');
 });
+
+it('a value that a client adds after a read returned it is not called never added', () => {
+  const results = checkSteps(['read', null, 'ok', [1, 2, 3]], ['add', 3, 'ok'], read([1, 2, 3]));
+  expect(getRunVerdict(results, 'strict').reason).toBe(
+    'Reads returned values that had not been added: 3',
+  );
+});

@@ -133,7 +133,7 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
       const response = yield* callLinKv(body);
       latestReply(response as Body);
     },
-    /^n\d replied .* from c\d+( with .*)?, and never replied to .*\. Check whether it stores the request in a variable/,
+    /^n\d replied .* from c\d+( with .*)?, and did not reply in time to .*\. Check whether it stores the request in a variable/,
   ],
   [
     'queries the next node before it replies',

@@ -167,14 +167,14 @@ const cases: [what: string, manner: NodeVariant, ...says: RegExp[]][] = [
     { add: forwardWithLock, told: forwardWithLock },
     unserved,
     requestPattern,
-    /, but n\d is waiting for a reply from n\d\. .* waits for a lock/,
+    /, but n\d got no reply to its own request to n\d\. .* waits for a lock/,
   ],
   [
     'send a request back before they reply',
     { told: sendRequestBack },
     unserved,
     requestPattern,
-    /, but n\d is waiting for a reply from n\d\. Check whether n\d sends its own request/,
+    /, but n\d got no reply to its own request to n\d\. Check whether n\d sends its own request/,
   ],
   [
     'wait forever for a lost message',
@@ -281,3 +281,12 @@ describe.each(['broadcast', 'g-counter'] as const)(
     });
   },
 );
+
+it('does not deny a late reply that follows a slow request to a peer', () => {
+  const [cause] = findCauses('broadcast', {
+    told: function* sleep() {
+      yield { sleepMs: 6000 };
+    },
+  });
+  expect(cause).toMatch(/but not to .* before the client timeout\. n\d sent /);
+});
