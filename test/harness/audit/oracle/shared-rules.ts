@@ -81,6 +81,7 @@ const ADVICE = [
   '.*maelstate test -w .*',
   'at .*faulty-node.*',
   'Check that nodes replicate their writes',
+  'Check how n\\d+ handles that message',
   'A client waits \\d+ s for a node that was down',
   '\\d+ more findings? in the report',
   'and \\d+ more( in schedule.json)?',
