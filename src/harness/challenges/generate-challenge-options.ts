@@ -13,7 +13,8 @@ const MAX_SEED_ATTEMPTS = 1000;
 
 /**
  * Applies default options and tries up to `MAX_SEED_ATTEMPTS` seeds to find one whose partitions
- * last long enough, but not for the whole test. With two nodes, a random partition often leaves both nodes connected.
+ * last long enough, but not for the whole test. With two nodes, a random partition often leaves
+ * both nodes connected.
  */
 export function generateChallengeOptions(supplied: GivenOptions): TestOptions {
   let options = completeOptions(supplied);

@@ -90,7 +90,7 @@ export function recordOriginActivity(
 }
 
 /**
- * States where an origin sent its value, and what it received around the last time.
+ * States where an origin sent its value, and the messages that it received around its last send.
  *
  * @param isTraced Whether the proven fields are known to be the only way for values to travel.
  * @param isOnlyHolder Whether no other node is known to have had the value.

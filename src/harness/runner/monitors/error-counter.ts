@@ -51,7 +51,7 @@ export class ErrorCounter implements Journal {
   readonly #open = new Map<string, OpenRequest>();
   /** The keys of recent errors between nodes, which a node can mistake for requests. */
   readonly #errorKeys = new Set<string>();
-  /** Counts of messages between nodes: errors without `in_reply_to`, and all that aren't errors. */
+  /** Counts of messages between nodes: errors without `in_reply_to`, and other message types. */
   #unmatchedErrorCount = 0;
   #nonErrorCount = 0;
   readonly #clientErrors = new Tally();
@@ -105,7 +105,7 @@ export class ErrorCounter implements Journal {
   #addError({ src, dest, body }: NetworkMessage, key: string): void {
     const { code, text } = body;
     const request = this.#open.get(key);
-    const answersError = this.#errorKeys.delete(key) && !request;
+    const isReplyToError = this.#errorKeys.delete(key) && !request;
     if (!isClient(dest) && !isService(src)) {
       if (!isReply(body)) this.#unmatchedErrorCount++;
       if (this.#errorKeys.size >= MAX_OPEN_REQUESTS) this.#errorKeys.clear();
@@ -114,9 +114,9 @@ export class ErrorCounter implements Journal {
     const name = getErrorCodeName(code as number);
     const normalErrors =
       isService(src) || request?.type === 'cas' ? KEY_ERRORS : this.#normalErrors;
-    if (name && normalErrors.includes(name) && !answersError) return;
+    if (name && normalErrors.includes(name) && !isReplyToError) return;
     const error = code === undefined ? 'an error without a code' : `error ${quote(code)}`;
-    const verb = answersError ? 'answered an error' : 'failed';
+    const verb = isReplyToError ? 'replied to an error' : 'failed';
     const outcome = `${describeRoute(dest, src)} ${verb} with ${error}${name ? ` (${name})` : ''}`;
     const tally = isClient(dest) ? this.#clientErrors : this.#nodeErrors;
     tally.add(request?.type, outcome, toLine(text ?? ''));

@@ -111,7 +111,7 @@ export class StallExplainer {
     const next = first ? `. The next message it received was ${first}` : '';
     const requestText = request ? `, and the first unanswered request was ${request}` : '';
     const advice = isBusy
-      ? 'The node kept using CPU. Check for an infinite loop'
+      ? 'The node continued to use CPU. Check for an infinite loop'
       : 'Check whether the handler sleeps, waits for a lock, swallows an error, or returns without replying';
     return `${summary}${next}${requestText}. ${advice}`;
   }

@@ -68,7 +68,7 @@ describe('ErrorCounter', () => {
     expect('errors' in count([call], new ErrorCounter(workload, 0))).toBe(isShown);
   });
 
-  /** n0 sends one message, and then the nodes answer each other with errors. */
+  /** n0 sends one message, and then the nodes reply to each other with errors. */
   function bounce(length: number, getId: (index: number) => unknown, workload = 'broadcast') {
     const counter = new ErrorCounter(workload, 0);
     for (let i = 0; i <= length; i++) {
@@ -83,11 +83,11 @@ describe('ErrorCounter', () => {
     ['new IDs', (index) => index, 'broadcast'],
     ['a constant ID', () => 1, 'g-counter'],
     ['text IDs and a code that is normal in the workload', (index) => `id-${index}`, 'lin-kv'],
-  ])('counts the errors that answer errors, with %s', (_, getId, workload) => {
+  ])('counts the errors that reply to errors, with %s', (_, getId, workload) => {
     expect(bounce(9, getId, workload)).toMatch(
-      /^8 messages between nodes answered an error with error 20 /,
+      /^8 messages between nodes replied to an error with error 20 /,
     );
-    expect(bounce(1, getId)).not.toContain('answered');
+    expect(bounce(1, getId)).not.toContain('replied');
   });
 
   it.each([undefined, null])('compares errors with other messages if their IDs are %s', (id) => {
