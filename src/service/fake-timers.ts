@@ -15,6 +15,16 @@ export function soon(callback: () => void): void {
   void nextTurn().then(run);
 }
 
+/** An XState clock that fake timers don't stop. */
+export const realClock = {
+  setTimeout(callback: () => void, ms: number): AbortController {
+    const timer = new AbortController();
+    delay(ms, undefined, timer).then(callback, () => {});
+    return timer;
+  },
+  clearTimeout: (timer: AbortController) => timer.abort(),
+};
+
 /** Warns if no global timer fires within a second. Call it for a service that can't work without them. */
 export async function warnIfTimersAreStopped(log: Log): Promise<void> {
   let hasFired = false;

@@ -31,8 +31,6 @@ interface Announcement {
 export const generateNodeId = (): EndpointId =>
   `${Date.now().toString(36).padStart(9, '0')}-${randomBytes(3).toString('hex')}`;
 
-export const getMembersSubject = (cluster: string) => `maelstate.${cluster}.all.members`;
-
 interface MembershipOptions {
   id: EndpointId;
   kind: string;
@@ -45,24 +43,24 @@ interface MembershipOptions {
  * processes that this process has heard itself, so the lists of two processes can differ for a while.
  */
 export class OpenMembership {
+  readonly subject: string;
   readonly #wire: NatsTransport;
-  readonly #subject: string;
   readonly #options: MembershipOptions;
   /** For each peer, the number of intervals that have ended since it was last heard. */
   readonly #silentIntervals = new Map<EndpointId, number>();
   /** The processes that left before this one joined. Their reports may still be processed after that. */
   readonly #departed = new Set<EndpointId>();
-  /** Set from the first announcement. */
   #timer: NodeJS.Timeout | undefined;
+  #hasAnnounced = false;
   #hasLeft = false;
   #hasLoggedOtherKind = false;
 
-  /** Starts listening. Call this before requesting the reports, so that no change is missed. */
+  /** Starts listening at once, so that no change is missed while the reports are requested. */
   constructor(wire: NatsTransport, options: MembershipOptions) {
     this.#wire = wire;
-    this.#subject = getMembersSubject(wire.cluster);
+    this.subject = `maelstate.${wire.cluster}.all.members`;
     this.#options = options;
-    wire.listen(this.#subject, (message) => this.#receive(Object(message)));
+    wire.listen(this.subject, (message) => this.#receive(Object(message)));
   }
 
   /** The IDs of all members, including this process, oldest first. */
@@ -96,6 +94,7 @@ export class OpenMembership {
   /** Announces this process now, and periodically from now on. */
   announce(): void {
     if (this.#hasLeft) return;
+    this.#hasAnnounced = true;
     this.#timer ??= setInterval(() => this.#endInterval(), ANNOUNCE_INTERVAL_MS).unref();
     this.#publish();
   }
@@ -103,20 +102,20 @@ export class OpenMembership {
   /** Announces this process after an outage, in which the members' announcements were lost too. */
   rejoin(): void {
     for (const id of this.#silentIntervals.keys()) this.#silentIntervals.set(id, 0);
-    if (this.#timer) this.announce();
+    if (this.#hasAnnounced) this.announce();
   }
 
   /** Tells the members that this process has stopped. */
   leave(): void {
     this.#hasLeft = true;
     clearInterval(this.#timer);
-    if (this.#timer) this.#publish();
+    if (this.#hasAnnounced) this.#publish();
   }
 
   #publish(): void {
     const { id: node, kind } = this.#options;
     const announcement: Announcement = { node, kind, hasLeft: this.#hasLeft };
-    if (this.#wire.isOpen) this.#wire.publish(this.#subject, JSON.stringify(announcement));
+    if (this.#wire.isOpen) this.#wire.publish(this.subject, JSON.stringify(announcement));
   }
 
   #receive({ node, kind, hasLeft }: Partial<Announcement>): void {
@@ -129,7 +128,7 @@ export class OpenMembership {
   #add(id: EndpointId): void {
     const isNew = !this.#silentIntervals.has(id);
     this.#silentIntervals.set(id, 0);
-    if (!isNew || !this.#timer) return;
+    if (!isNew || !this.#hasAnnounced) return;
     // The new member rejects gossip from processes that it hasn't heard, so this must come first.
     this.#publish();
     this.#options.log(`${id} joined`);
@@ -138,7 +137,7 @@ export class OpenMembership {
 
   #removeLeaver(id: EndpointId): void {
     const wasMember = this.#silentIntervals.delete(id);
-    if (!this.#timer) return void this.#departed.add(id);
+    if (!this.#hasAnnounced) return void this.#departed.add(id);
     if (!wasMember) return;
     this.#options.log(`${id} left`);
     this.#options.onChange();

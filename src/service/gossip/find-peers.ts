@@ -1,40 +1,43 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { EndpointId } from '../../node/wire/message.ts';
 import type { NatsTransport } from '../../transport/nats/nats-transport.ts';
 import { getClaimSubject } from '../../transport/nats/node-lock.ts';
 import { hasSubscriber } from '../../transport/nats/probe-subject.ts';
 import { REPORT_TIMEOUT_MS } from '../nats/check-bootstrap.ts';
 import { getReportSubject, type NodeReport, requestNodeReports } from '../nats/node-report.ts';
+import type { ServiceInput } from './service-context.ts';
+import { Sources } from './sources.ts';
 
 /** How long to keep asking peers that are connected, but can't tell yet whether they have data. */
 const BUSY_WAIT_MS = 5000;
 
 const RETRY_MS = 20;
 
-/** What a new process finds out about its peers before its machine starts. */
-export interface Discovery {
-  reports: NodeReport[];
-  /** Whether the process stopped waiting for a peer that is connected, and may have data. */
-  hasMissedPeer: boolean;
-  /**
-   * Whether something listens on this node's own subject, such as a monitoring tool that subscribes to
-   * all subjects. A request without a response then doesn't show that a peer is connected.
-   */
-  isObserved: boolean;
+/**
+ * Finds a new node's peers. It has `sources` if it may lack their data.
+ *
+ * @throws UsageError if an open node can't join them, or NATS denies permission to look up a node.
+ */
+export async function findPeers({ id, wire, membership }: ServiceInput, signal: AbortSignal) {
+  const { reports, isSilent, isBusy } = await readPeerReports(wire, signal);
+  const isObserved = await hasSubscriber(wire.connection, getClaimSubject(wire.getSubject(id)));
+  signal.throwIfAborted();
+  membership?.addReported(reports);
+  // A peer that doesn't list this node would never send its entries.
+  const hasEntries = ({ gossip }: NodeReport) =>
+    gossip?.members.includes(id) && (gossip.entries > 0 || gossip.isBehind);
+  const hasPeer = membership ? membership.nodeIds.length > 1 : reports.some(hasEntries);
+  const hasMissedPeer = isSilent ? !isObserved : isBusy;
+  return {
+    reports,
+    sources: hasPeer || hasMissedPeer ? new Sources(id, reports, isObserved) : undefined,
+  };
 }
 
 /**
  * Returns the reports of the running nodes. If a new process missed them, it would be ready without
  * their data, and a deployment would stop the last copy.
- *
- * @throws UsageError if NATS denies permission to look up a node.
- * @throws The signal's reason if it is aborted.
  */
-export async function readPeerReports(
-  wire: NatsTransport,
-  nodeId: EndpointId,
-  signal: AbortSignal,
-): Promise<Discovery> {
+async function readPeerReports(wire: NatsTransport, signal: AbortSignal) {
   const deadline = performance.now() + BUSY_WAIT_MS;
   // The timeout grows, because the round trip to a distant peer can exceed it every time.
   for (let timeoutMs = REPORT_TIMEOUT_MS; ;) {
@@ -42,12 +45,7 @@ export async function readPeerReports(
     // A snapshot of a large log can block a peer for longer than the timeout.
     const isSilent = reports.length === 0 && (await mayHavePeer(wire));
     const isBusy = isSilent || arePeersStarting(reports);
-    if (!isBusy || performance.now() >= deadline) {
-      const ownSubject = getClaimSubject(wire.getSubject(nodeId));
-      const isObserved = await hasSubscriber(wire.connection, ownSubject);
-      signal.throwIfAborted();
-      return { reports, hasMissedPeer: isSilent ? !isObserved : isBusy, isObserved };
-    }
+    if (!isBusy || performance.now() >= deadline) return { reports, isSilent, isBusy };
     await delay(RETRY_MS, undefined, { signal });
     timeoutMs = Math.max(REPORT_TIMEOUT_MS, Math.min(2 * timeoutMs, deadline - performance.now()));
   }

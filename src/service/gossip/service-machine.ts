@@ -1,0 +1,200 @@
+import { assign, raise } from 'xstate';
+import { MAX_MISSED_PINGS } from '../../transport/nats/connect-to-nats.ts';
+import type { ServiceContext } from './service-context.ts';
+import { serviceSetup } from './service-setup.ts';
+
+const input = ({ context }: { context: ServiceContext }) => context;
+const onError = { target: '#stopped', actions: 'fail' } as const;
+const giveUp = { target: 'serving', actions: ['warnAboutMissingData', 'becomeReady'] } as const;
+const stop = [{ guard: 'hasNothingToHandOver', target: 'stopped' }, 'handingOver'] as const;
+
+/**
+ * The life of a gossip service on NATS.
+ *
+ * - `node`: A new process isn't ready until it has the data of a peer that was itself ready, and a
+ *   stopping process waits until its peers have its data.
+ * - `connection`: Every failure is an outage, and every outage ends, because the node can hold the only
+ *   copy of its data. The events are the client's status events. The transport is open only in `open`.
+ */
+export const gossipServiceMachine = serviceSetup.createMachine({
+  id: 'gossip-service',
+  type: 'parallel',
+  context: (args) => ({
+    ...args.input,
+    isolatedRounds: 0,
+    maxMissedPings: MAX_MISSED_PINGS,
+    promptPings: 0,
+    deniedSubjects: [],
+    loggedErrors: [],
+  }),
+  states: {
+    node: {
+      initial: 'starting',
+      states: {
+        starting: {
+          id: 'starting',
+          initial: 'checkingDisk',
+          on: { 'connection.lost': '.waitingForNats', stop: 'stopped' },
+          states: {
+            checkingDisk: {
+              invoke: {
+                src: 'checkDisk',
+                input,
+                onError,
+                onDone: [
+                  { guard: 'hasFixedIdAndOwnData', target: 'claimingId' },
+                  'waitingForPeers',
+                ],
+              },
+            },
+            waitingForPeers: { always: { guard: 'havePeersReconnected', target: 'findingPeers' } },
+            findingPeers: {
+              invoke: {
+                src: 'findPeers',
+                input,
+                onError,
+                onDone: { target: 'claimingId', actions: assign(({ event }) => event.output) },
+              },
+            },
+            claimingId: { invoke: { src: 'claimId', input, onError, onDone: 'claimed' } },
+            claimed: {
+              tags: 'claimed',
+              on: {
+                'node.loading': { target: '#loadingData', actions: ['resubscribe', 'announce'] },
+              },
+            },
+            waitingForNats: { always: { guard: 'isNatsUp', target: 'checkingDisk' } },
+          },
+        },
+        loadingData: {
+          id: 'loadingData',
+          on: {
+            'node.started': [
+              { guard: 'mayLackDataOfPeers', target: 'catchingUp', actions: 'recordNode' },
+              { target: 'serving', actions: 'recordNode' },
+            ],
+            stop: 'stopped',
+          },
+        },
+        catchingUp: {
+          entry: 'sendSources',
+          invoke: [
+            {
+              src: 'waitForDataOfReadyPeer',
+              input,
+              onDone: { target: 'serving', actions: 'becomeReady' },
+            },
+            { src: 'lookUpMembers', input },
+          ],
+          always: { guard: 'hadNoReadyPeerFor10s', ...giveUp },
+          on: {
+            lookups: [{ guard: 'haveAllPeersLeft', ...giveUp }, { actions: 'updateSources' }],
+            stop,
+          },
+        },
+        serving: { on: { stop } },
+        handingOver: {
+          entry: 'announce', // A peer that has forgotten this process would reject its entries.
+          exit: 'warnIfUnconfirmed',
+          invoke: [
+            { src: 'waitForPeersToConfirm', input, onDone: 'stopped' },
+            { src: 'lookUpMembers', input },
+          ],
+          always: { guard: 'hasDiskAndNatsIsDown', target: 'stopped' },
+          after: { handoverTimeout: 'stopped' },
+          on: {
+            lookups: [
+              // A peer that seems to be stopped may be about to reconnect.
+              { guard: 'hasNoDiskAndPeersMayReconnect', actions: 'requestConfirmations' },
+              { guard: 'haveAllPeersStopped', target: 'stopped' },
+              { actions: ['requestConfirmations', 'excuseAbsentPeers'] },
+            ],
+          },
+        },
+        stopped: { id: 'stopped' },
+      },
+    },
+    connection: {
+      initial: 'usingClient',
+      on: { error: { actions: 'handleError' } },
+      states: {
+        usingClient: {
+          invoke: { src: 'forwardClientStatus', input },
+          initial: 'connected',
+          on: { disconnect: '.reconnecting', close: 'replacingClient' },
+          states: {
+            connected: {
+              initial: 'open',
+              on: {
+                error: { guard: 'isVitalSubjectDenied', target: '.denied', actions: 'handleError' },
+                ping: [
+                  {
+                    guard: 'missedTooManyPings',
+                    target: 'draining',
+                    actions: 'allowMoreMissedPings',
+                  },
+                  { actions: ['countPing', 'resubscribe'] },
+                ],
+              },
+              states: {
+                open: {
+                  id: 'open',
+                  initial: 'peersReconnecting',
+                  exit: ['beginOutage', raise({ type: 'connection.lost' })],
+                  states: {
+                    peersReconnecting: {
+                      always: { guard: 'hadNoOutage', target: 'settled' },
+                      after: { reconnectWait: 'settled' },
+                    },
+                    settled: { id: 'settled' },
+                  },
+                },
+                denied: { after: { retry: 'testingPermissions' } },
+                testingPermissions: {
+                  id: 'testingPermissions',
+                  entry: 'resubscribe',
+                  invoke: {
+                    src: 'testPermissions',
+                    input,
+                    onDone: [
+                      { guard: 'isStarting', target: 'open', actions: 'endOutage' },
+                      'reclaimingId',
+                    ],
+                    onError: 'denied',
+                  },
+                },
+                reclaimingId: {
+                  invoke: {
+                    src: 'reclaimId',
+                    input,
+                    onDone: { target: 'open', actions: 'endOutage' },
+                    onError: [
+                      { guard: 'isIdTaken', target: '#displaced', actions: 'fail' },
+                      'denied',
+                    ],
+                  },
+                },
+              },
+            },
+            // The client's own reconnect comes first, because it knows how to verify advertised servers.
+            // It waits for the socket's buffer to drain, which may never happen.
+            draining: { entry: 'requestReconnect', on: { ping: '#replacingClient' } },
+            reconnecting: { on: { reconnect: '#testingPermissions' } },
+          },
+        },
+        replacingClient: {
+          id: 'replacingClient',
+          invoke: {
+            src: 'replaceClient',
+            input,
+            onDone: '#testingPermissions',
+            onError: { target: 'misconfigured', actions: 'handleError' },
+          },
+        },
+        // A file of credentials can be missing while it is rotated.
+        misconfigured: { after: { retry: 'replacingClient' } },
+        displaced: { id: 'displaced' },
+      },
+    },
+  },
+});

@@ -1,0 +1,57 @@
+import type { EndpointId } from '../../node/wire/message.ts';
+import type { NatsTransport } from '../../transport/nats/nats-transport.ts';
+import { type NodeReport, requestNodeReports } from '../nats/node-report.ts';
+import type { Lookups } from './member-lookups.ts';
+
+/** How long no source must be left. A peer that is gone for less may be reconnecting. */
+export const ISOLATION_TIMEOUT_MS = 10_000;
+
+/** The _sources_ of a new node: the peers that aren't behind, and that send it their entries. */
+export class Sources {
+  /** For each source, the number of entries that it had when it was first seen as one. */
+  readonly entries = new Map<EndpointId, number>();
+  readonly #nodeId: EndpointId;
+  readonly #isObserved: boolean;
+  /** What all of the first sources had. A peer with less may be ready only because it has given up. */
+  readonly #leastEntries: number = 0;
+
+  /**
+   * @param isObserved Whether something listens on the node's own subject, such as a monitoring tool. A
+   *   request without a response then doesn't show that a peer is connected.
+   */
+  constructor(nodeId: EndpointId, reports: readonly NodeReport[], isObserved: boolean) {
+    this.#nodeId = nodeId;
+    this.#isObserved = isObserved;
+    for (const report of reports) this.#record(report);
+    if (this.entries.size > 0) this.#leastEntries = Math.min(...this.entries.values());
+  }
+
+  /** Requests new reports. Calls can overlap, so that a slow peer doesn't delay the others. */
+  async update(wire: NatsTransport): Promise<void> {
+    for await (const report of requestNodeReports(wire, ISOLATION_TIMEOUT_MS, ISOLATION_TIMEOUT_MS))
+      this.#record(report);
+  }
+
+  /** A silent source counts. It may be preparing a large state, and its link then times out too. */
+  isAnyConnected({ peers }: Lookups, unreached: readonly EndpointId[]): boolean {
+    return peers.some(({ id, presence }) => {
+      if (!this.entries.has(id) || presence === 'stopped') return false;
+      return presence === 'running' || !this.#isObserved || !unreached.includes(id);
+    });
+  }
+
+  #record(report: NodeReport): void {
+    const { node: peer, state, gossip } = report;
+    if (state === 'ending') return; // It no longer says whether it was behind.
+    const entries = gossip?.entries ?? 0;
+    if (this.#isSource(report) && entries >= this.#leastEntries) {
+      // A peer that has restarted can have fewer entries than before.
+      this.entries.set(peer, Math.min(entries, this.entries.get(peer) ?? Infinity));
+    } else if (gossip) this.entries.delete(peer);
+  }
+
+  #isSource({ state, gossip }: NodeReport): boolean {
+    if (!gossip) return state === 'serving'; // Early development builds report only that.
+    return !gossip.isBehind && (gossip.isOpen === true || gossip.members.includes(this.#nodeId));
+  }
+}
