@@ -11,17 +11,25 @@ function createTest({
   schedule = [cut(0, 8)] as object[],
   dest = 'n1',
   arrivedAt = undefined as number | undefined,
+  faultsBeganAt = 0,
+  healedAt = 8,
 } = {}) {
   const time = (1 + (arrivedAt ?? 1)) * 1e9;
   const lines = [
     { type: 'send', id: 0, time, src: 'n0', dest, body: {} },
     ...(arrivedAt === undefined ? [] : [{ type: 'recv', id: 0, time }]),
   ];
+  const events = [
+    { process: 'nemesis', f: 'no-heal', time: 0 },
+    { process: 'nemesis', f: 'start-partition', time: faultsBeganAt * 1e9 },
+    { process: 'nemesis', f: 'start-loss', time: 3e9 },
+    { process: 'nemesis', f: 'stop-partition', time: healedAt * 1e9 },
+  ];
   const options = completeOptions({ workload, nodeCount, timeLimit: 8 });
   return {
     verdict: { 'valid?': true, reason: null },
     results: { findings: [], workload: {} },
-    run: { options, schedule, loadBeganAt: 1e9, messages: () => lines },
+    run: { options, schedule, loadBeganAt: 1e9, messages: () => lines, events: () => events },
   } as never;
 }
 
@@ -29,6 +37,8 @@ it.each<[string, Parameters<typeof createTest>[0]]>([
   ['one partition lasts throughout', {}],
   ['several faults do', { schedule: [{ kind: 'loss', from: 3, to: 9 }, cut(0, 3)] }],
   ['a message arrives only during setup', { arrivedAt: 0 }],
+  ['a message arrives only before a late timer', { arrivedAt: 0.001, faultsBeganAt: 0.002 }],
+  ['a message arrives only after an early timer', { arrivedAt: 7.999, healedAt: 7.997 }],
   ['a message arrives only after the last operation', { arrivedAt: 8 }],
   ['a node reaches only itself', { dest: 'n0', arrivedAt: 1 }],
   ['a node reaches only its clients', { dest: 'c1', arrivedAt: 1 }],
