@@ -39,6 +39,12 @@ it.each(['\u00a0', '\u202f', '\t'])('%j separates words, but stays in a string',
   expect(stdout).toContain('clients  echo "a\u00a0b"; echo "a\u00a0b"');
 });
 
+it('an ideographic space stays in a bare word', async () => {
+  save('script.txt', 'start 1\nask n0 echo a\u3000b');
+  const { stdout } = await verify('--operations', 'echo c\u3000d');
+  expect(stdout).toMatch(/^VALID/m);
+});
+
 const fault = '{"kind": "kill", "from": 1, "to": 2, "nodes": ["n0"]}';
 
 it.each([
