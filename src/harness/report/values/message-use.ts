@@ -1,5 +1,6 @@
 import { formatSuccessPercent } from '../../checkers/operation-counter.ts';
 import { isClient } from '../../cluster/network/network.ts';
+import { isService } from '../../cluster/services/services.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
 import { getTestNodeIds } from '../../runner/test-options.ts';
 import type { RecordedRun } from '../recording/record-run.ts';
@@ -30,6 +31,7 @@ export function describeMessageUse(
     if (line.type === 'recv') {
       if (firstDeliveries.delete(line.id)) [lateCount, lastArrival] = [0, line.time];
     } else if (!isClient(line.src) && !isClient(line.dest)) {
+      if (isService(line.dest)) return undefined; // The tracer follows values only to nodes.
       total++;
       lateCount++;
       if (firstDeliveries.has(line.id)) usefulCount++;

@@ -61,6 +61,14 @@ it('the use of messages names a sender that stands out', async () => {
   expect((await describeUse(chatty)).use).toMatch(/\nBusiest senders: n0 with 4 \(80.0 %\)$/);
 });
 
+it('the use of messages is not stated if a service can be the receiver', async () => {
+  const backsUp = extend(flood(...plain), (self) => ({
+    broadcast: ({ message }) =>
+      self.send('lin-kv', { type: 'write', key: 'last', value: message, msg_id: 1 }),
+  }));
+  expect((await describeUse(backsUp)).use).toBeUndefined();
+});
+
 it('no target is explained if a value was lost', async () => {
   const cut: Fault = { kind: 'partition', shape: 'one', from: 0, to: 1, cuts: { n2: ['n1'] } };
   expect(await describeUse(flood(...plain), [cut])).toEqual({});
