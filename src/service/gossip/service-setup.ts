@@ -121,7 +121,7 @@ export const serviceSetup = setup({
   actions: {
     fail({ context, event }) {
       const { message, name } = (event as { error: Error }).error;
-      context.notifyLifecycle({ type: 'over', failure: message || name });
+      context.notifyLifecycle({ type: 'node.stopped', failure: message || name });
     },
     announce: ({ context }) => context.membership?.announce(),
     recordNode: assign(({ event }) => (event.type === 'node.started' ? { node: event.node } : {})),

@@ -148,5 +148,5 @@ function runAndReport(node: PostgresNode, context: ServiceContext): Promise<void
   void ready.then(() => context.send({ type: 'node.started' }));
   return node
     .run(onReady)
-    .catch((error: Error) => context.send({ type: 'over', failure: error.message }));
+    .catch((error: Error) => context.send({ type: 'node.stopped', failure: error.message }));
 }

@@ -4,18 +4,20 @@ import type { AnyStateMachine } from 'xstate';
 import { update } from 'maelstate';
 import { collectMachines } from '../../../src/diagram/collect-machines.ts';
 import { toNodeDefinition } from '../../../src/node/api/define-node.ts';
+import { gossipServiceMachine } from '../../../src/service/gossip/service-machine.ts';
 import { lifecycleMachine } from '../../../src/service/lifecycle.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
 
 export const machinesDirectory = join(import.meta.dirname, '../../../machines');
 
 /**
- * Every machine in the repository by ID: `update`, the service lifecycle, the nodes in `machines/`,
+ * Every machine in the repository by ID: `update`, the service machines, the nodes in `machines/`,
  * and their child machines.
  */
 export const bundledMachines = new Map<string, AnyStateMachine>([
   ...collectMachines(update),
   [lifecycleMachine.id, lifecycleMachine],
+  [gossipServiceMachine.id, gossipServiceMachine],
 ]);
 
 for (const name of readdirSync(machinesDirectory)) {

@@ -15,7 +15,7 @@ function startLifecycle() {
       connect: waitFor('connect'),
       acquireLock: waitFor('acquireLock'),
       startNode: fromCallback(() => void done.push('startNode')),
-      end: waitFor('end'),
+      release: waitFor('release'),
     },
     actions: {
       resumeNode: () => void done.push('resumeNode'),
@@ -61,7 +61,7 @@ test('a node claims its ID again after a reconnect, whether or not it has read i
   life.send({ type: 'connection.lost' });
   life.send({ type: 'connection.back' });
   expect(await finish('acquireLock', new Error('taken'))).toBe('ending');
-  await finish('end');
+  await finish('release');
   expect(life.getSnapshot().output).toEqual({ failure: 'taken' });
 });
 
@@ -70,13 +70,13 @@ test('a stopped or failed node finishes within the shutdown timeout even if clea
   stopped.life.send({ type: 'stop' });
   stopped.clock.increment(5000);
   expect(stopped.life.getSnapshot().value).toBe('leaving');
-  stopped.life.send({ type: 'over' });
+  stopped.life.send({ type: 'node.stopped' });
   stopped.clock.increment(900);
   expect(stopped.life.getSnapshot()).toMatchObject({ status: 'done', output: {} });
 
   const failed = startLifecycle();
   await failed.finish('connect');
-  failed.life.send({ type: 'over', failure: 'the disk is full' });
+  failed.life.send({ type: 'node.stopped', failure: 'the disk is full' });
   failed.life.send({ type: 'stop' });
   failed.clock.increment(900);
   expect(failed.life.getSnapshot().output).toEqual({ failure: 'the disk is full' });
