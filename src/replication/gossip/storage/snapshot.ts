@@ -1,4 +1,4 @@
-import type { Json } from 'maelstate';
+import type { Json, PersistedData } from 'maelstate';
 import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
 import { usesClock } from '../crdts/replicated-values.ts';
 import { isMapState } from '../crdts/check-state.ts';
@@ -24,16 +24,14 @@ export function toSnapshot(log: ReplicatedLog): Json {
 }
 
 /**
- * Reverses `toSnapshot`. Returns a log with the snapshot's state, and the ranges to merge into it.
+ * Returns a log with the stored snapshot's state, and the stored ranges to merge into it.
  *
  * @throws TypeError if the snapshot is a damaged state, or a state and the log isn't a map
  */
-export function readSnapshot<L extends ReplicatedLog>(
-  emptyLog: L,
-  stored: Json | undefined,
-): { log: L; ranges: EntryRange[] } {
-  const snapshot = (stored ?? []) as unknown as Snapshot;
-  if (Array.isArray(snapshot)) return { log: emptyLog, ranges: snapshot };
+export function readStoredLog<L extends ReplicatedLog>(emptyLog: L, kept?: PersistedData) {
+  const snapshot = (kept?.snapshot ?? []) as unknown as Snapshot;
+  const records = (kept?.records ?? []) as unknown as EntryRange[];
+  if (Array.isArray(snapshot)) return { log: emptyLog, ranges: [...snapshot, ...records] };
   if (!usesClock(emptyLog))
     throw new TypeError(
       'The stored data is a lastWriterWins map, but the service has another `value`. Restore that value, or use another data directory.',
@@ -43,5 +41,5 @@ export function readSnapshot<L extends ReplicatedLog>(
     throw new TypeError(
       "The map's stored state is damaged. Restore a backup of the data directory. If other nodes are running, you can instead move the directory elsewhere, and this node catches up from them.",
     );
-  return { log: mergeMapState(emptyLog, state), ranges: [] };
+  return { log: mergeMapState(emptyLog, state), ranges: records };
 }
