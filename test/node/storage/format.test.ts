@@ -1,14 +1,21 @@
 import { describe, expect, it } from '@jest/globals';
 import { constants } from 'node:buffer';
+import { growingSet } from 'maelstate/gossip';
 import { encodeFrameHeader } from '../../../src/node/storage/frames.ts';
 import {
   encodeBatch,
   encodeLog,
   encodeLogHeader,
+  LARGE_BACKUP_FORMAT,
+  MAP_STATE_FORMAT,
+  migrateLog,
   readLog,
+  STORAGE_FORMAT,
 } from '../../../src/node/storage/format.ts';
 import type { Batch } from '../../../src/node/storage/store.ts';
 import { UsageError } from '../../../src/node/wire/usage-error.ts';
+import { createGossipMigrations } from '../../../src/replication/gossip/storage/migrations.ts';
+import { raftMigrations } from '../../../src/replication/raft/migrations.ts';
 import { naiveRead } from '../../support/disk/naive-log.ts';
 import fc from '../../support/fast-check.ts';
 import { runs } from '../../support/runs.ts';
@@ -194,4 +201,28 @@ it('encodeFrameHeader rejects a frame that would be too large to read', async ()
   await expect(encodeFrameHeader([text])).rejects.toThrow(
     /is \d+ MB, which exceeds the Node\.js string limit/,
   );
+});
+
+describe.each([
+  ['Raft', raftMigrations.length],
+  ['gossip', createGossipMigrations(growingSet.nothing).length],
+])('after a migration is appended to those of %s', (_, count) => {
+  /** Returns the positions of the migrations that a log gets. */
+  function listApplied(format: number) {
+    const migrations = Array.from({ length: count + 1 }, (_item, index) => (data: any) => ({
+      records: [...data.records, index],
+    }));
+    return migrateLog({ format, kept: { records: [] } } as never, migrations).records;
+  }
+
+  it('a log of the current format gets only that migration', () => {
+    expect(listApplied(STORAGE_FORMAT)).toEqual([count]);
+  });
+
+  it('a log of every readable format gets that migration', () => {
+    const newest = Math.max(STORAGE_FORMAT, LARGE_BACKUP_FORMAT, MAP_STATE_FORMAT);
+    for (let format = 1; format <= newest; format++)
+      expect([format, listApplied(format).at(-1)]).toEqual([format, count]);
+    expect([3, 4].map(listApplied)).toEqual([2, 2].map(listApplied));
+  });
 });
