@@ -26,7 +26,7 @@ export const hasDroppedSince = (log: ReplicatedLog, earlier: ReplicatedLog): log
 
 /** Returns a map's state. A store iterates over it, because `entries` is as large as the map. */
 export function getMapState(log: MapLog): MapState {
-  const { values } = log;
+  const values = log.values.forgetPartialChange();
   const state = {
     version: log.version(),
     historyBytes: values.weights.history,
@@ -42,5 +42,5 @@ export function mergeMapState<L extends MapLog>(log: L, state: MapState): L {
   const { version, historyBytes = 0, entries } = state;
   const advanced = Object.entries(version).filter(([origin, count]) => count > log.count(origin));
   const merged = log.withValues(log.values.mergeEntries(entries, historyBytes));
-  return merged.dropThrough(Object.fromEntries(advanced)) as L;
+  return merged.dropThrough(Object.fromEntries(advanced));
 }

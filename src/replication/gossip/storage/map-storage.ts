@@ -1,39 +1,62 @@
-import type { RequestEvent } from 'maelstate';
+import type { NodeInput, RequestEvent } from 'maelstate';
 import { type MapState, mergeMapState } from '../crdts/map-state.ts';
-import type { EntryRange, Origin } from '../crdts/replicated-log.ts';
-import { type MapLog, usesClock } from '../crdts/replicated-values.ts';
-import { advanceGenerations, dropExpiredEntries, type Generations } from './generations.ts';
+import type { EntryRange, Origin, ReplicatedLog } from '../crdts/replicated-log.ts';
+import { expires, type MapLog, raiseToClock, usesClock } from '../crdts/replicated-values.ts';
+import {
+  advanceGenerations,
+  dropOldEntries,
+  endGenerations,
+  type Generations,
+} from './generations.ts';
+import { getLogLimit } from './log-limit.ts';
 import { type LogStorage, type Update, writeRanges } from './log-storage.ts';
-import { toSnapshot } from './snapshot.ts';
+import { readStoredLog, toSnapshot } from './snapshot.ts';
+
+/** The weight of the expired keys that one step forgets, which is at most about 1,000 keys. */
+const FORGET_STEP_BYTES = 500_000;
 
 /** The additional storage state of a map that drops old entries. */
-export interface MapHistory {
+export interface MapFields {
   generations: Generations;
-  /** Whether the disk still has entries that the log dropped at startup. */
+  /** Whether the disk still has entries that the log has dropped. */
   owesSnapshot: boolean;
+  /** The system clock. Set if the map's writes expire. */
+  expiryClock?: () => number;
 }
 
-export type MapStorage = LogStorage<MapLog> & MapHistory;
+export type MapStorage = LogStorage<MapLog> & MapFields;
+type AnyStorage = LogStorage & Partial<MapFields>;
 
 /** Returns whether the log is a map that drops old entries. */
-export const isMapStorage = (storage: LogStorage & Partial<MapHistory>): storage is MapStorage =>
+export const isMapStorage = (storage: AnyStorage): storage is MapStorage =>
   storage.generations !== undefined;
+
+/** Returns a log that hides the writes that have expired by now. Other logs read no clock. */
+export const atCurrentTime = <L extends ReplicatedLog>(
+  { expiryClock }: Partial<MapFields>,
+  log: L,
+): L => (expiryClock ? raiseToClock(log, expiryClock) : log);
 
 /**
  * Merges stored ranges one at a time, so that generations end as they did before the restart. It drops
  * entries only at the end, because a map that has since grown too large must keep its history. The
  * snapshot waits for the next append. Until then, an upgraded node can still be rolled back.
  */
-export function replayMap<L extends MapLog>(initialLog: L, ranges: EntryRange[], limit: number) {
+export function restoreMap<L extends MapLog>(input: NodeInput, emptyLog: L) {
+  const expiry = expires(emptyLog) ? { expiryClock: input.wallClock ?? input.now } : {};
+  const { log: initialLog, ranges } = readStoredLog(atCurrentTime(expiry, emptyLog), input.kept);
   let log = initialLog;
-  let generations: Generations = { limit, start: {}, replacedAtStart: 0 };
+  let generations: Generations = { limit: getLogLimit(input), start: {}, replacedAtStart: 0 };
   for (const range of ranges) {
     log = log.merge([range]);
     generations = advanceGenerations(log, generations);
   }
-  ({ log, generations } = dropExpiredEntries(log, generations));
-  return { log, generations, owesSnapshot: log.dropped !== initialLog.dropped };
+  ({ log, generations } = dropOldEntries(log, generations));
+  return { log, generations, owesSnapshot: log.dropped !== initialLog.dropped, ...expiry };
 }
+
+const requestCompaction = (log: MapLog) =>
+  ({ type: 'disk.snapshot', snapshot: toSnapshot(log), isSummary: true }) as const;
 
 /** Appends entries to a map. If that ends a generation, a snapshot replaces the older entries. */
 export function appendToMap(
@@ -42,19 +65,42 @@ export function appendToMap(
   request?: RequestEvent,
   reply?: object,
 ): Update<MapStorage> {
-  const merged = storage.latestLog.merge(ranges);
+  const merged = atCurrentTime(storage, storage.latestLog).merge(ranges);
   const advanced = advanceGenerations(merged, storage.generations);
-  const { log, generations } = dropExpiredEntries(merged, advanced);
+  const { log, generations } = dropOldEntries(merged, advanced);
   const { changes, emitted } = writeRanges(storage, log, ranges, request, reply);
   if (storage.hasDisk && (log !== merged || storage.owesSnapshot))
-    emitted.push({ type: 'disk.snapshot', snapshot: toSnapshot(log), isSummary: true });
+    emitted.push(requestCompaction(log));
   return { changes: Object.assign(changes, { generations, owesSnapshot: false }), emitted };
 }
 
+/**
+ * Forgets some of a map's expired keys. That needs no record, because they expire again after a restart.
+ *
+ * @param sent The latest log that the node has passed to all of its links.
+ */
+export function forgetExpiredKeys(storage: MapStorage, sent: ReplicatedLog): Update<MapStorage> {
+  const before = atCurrentTime(storage, storage.latestLog);
+  const values = before.values.forgetExpired(FORGET_STEP_BYTES);
+  if (values === before.values) return { changes: {}, emitted: [] };
+  const after = before.withValues(values);
+  const advanced =
+    values.keyCount === 0
+      ? endGenerations(after, storage.generations, sent.version())
+      : advanceGenerations(after, storage.generations);
+  const { log, generations } = dropOldEntries(after, advanced);
+  const { changes, emitted } = writeRanges(storage, log, []);
+  const needsSnapshot = storage.hasDisk && (log !== after || storage.owesSnapshot);
+  // The snapshot waits for the last step, so that it doesn't copy the keys that the next steps forget.
+  const owesSnapshot = needsSnapshot && values.hasExpiredKeys;
+  if (needsSnapshot && !owesSnapshot) emitted.push(requestCompaction(log));
+  return { changes: Object.assign(changes, { generations, owesSnapshot }), emitted };
+}
+
 /** Merges a peer's state into any map. Like entries, it becomes visible when it is synced. */
-export function appendMapState(storage: LogStorage, state: MapState, origin: Origin) {
+export function appendMapState(storage: AnyStorage, state: MapState, origin: Origin) {
   if (!usesClock(storage.latestLog)) throw new TypeError('Only a map can merge a state');
-  const log = mergeMapState(storage.latestLog, state);
+  const log = mergeMapState(atCurrentTime(storage, storage.latestLog), state);
   // `disk.synced` counts only records, so the state waits for an empty one that follows it.
   // Otherwise, the sync of an earlier write would expose it.
   const update = writeRanges(storage, log, [{ origin, upTo: 0, values: [] }]);

@@ -34,3 +34,18 @@ it('links do not retain a dropped value that the map had when they started', asy
   }
   expect(await listRetained(references)).toEqual([]);
 });
+
+it('no node of an idle cluster retains an expired value while other keys are live', async () => {
+  const options = { nodeCount: 3, hasDisks: true, memoryLimit: 1e6 };
+  const cluster = new MapCluster(lastWriterWins({ ttlMs: 100_000 }), options).startAll();
+  cluster.put(1, { first: { id: 1 } });
+  for (let key = 0; key < 3; key++) {
+    cluster.put(1, { [key]: 'x'.repeat(35_000) });
+    cluster.run(1000);
+  }
+  const references = track(cluster, [0, 1, 2]);
+  cluster.run(60_000);
+  cluster.put(1, { last: 1 });
+  cluster.run(90_000);
+  expect([cluster.get(2), await listRetained(references)]).toEqual([{ last: 1 }, []]);
+});
