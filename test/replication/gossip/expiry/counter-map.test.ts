@@ -1,0 +1,111 @@
+import { expect, it } from '@jest/globals';
+import { counterMap, defineReplicated, Json, request, Type } from 'maelstate/gossip';
+import fc from '../../../support/fast-check.ts';
+import { GossipCluster } from '../../../support/gossip/cluster.ts';
+import { runs } from '../../../support/runs.ts';
+
+const TTL_MS = 100_000;
+
+/** Some keys are prefixes of others, as text or as JSON. The rest make the tree deeper than a leaf. */
+const KEYS = ['a', 'a"', 'a,', 'a","n0', 'ab', '', '1', '["a"', '\\', 'é'];
+const FILLER = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`a${index}`, 1]));
+
+const define = (value = counterMap({ ttlMs: TTL_MS })) =>
+  defineReplicated({
+    requests: { add: request({ change: Json }), get: request({}, { found: Json, all: Json }) },
+    isRead: ({ type }) => type === 'get',
+    value,
+    answer: {
+      add: (_, { change }) => ({ change: change as never, reply: {} }),
+      // The lookups come first, because an enumeration would answer them.
+      get: (counts) => ({
+        reply: { found: KEYS.map((key) => counts[key] ?? null), all: { ...counts } as never },
+      }),
+    },
+  });
+
+const anyStep = fc.record({
+  node: fc.nat(2),
+  change: fc.dictionary(fc.constantFrom(...KEYS), fc.nat(9), { maxKeys: 3 }),
+  restarts: fc.constantFrom(false, false, false, true),
+  isolated: fc.constantFrom(undefined, 0, 1, 2),
+  /** If set, the network heals, and the nodes are checked after this time. */
+  settlesMs: fc.constantFrom(0, 0, 0, 30_000, 60_000),
+});
+
+/** The oracle is a list with each process's sum for each key, and the time of its last addition. */
+const matchesSums = (node: ReturnType<typeof define>) =>
+  fc.property(fc.array(anyStep, { minLength: 15 }), (steps) => {
+    const cluster = new GossipCluster(node, { nodeCount: 3, hasDisks: true });
+    const processes = [0, 1, 2].map((index) => (cluster.start(index), index));
+    let sums: { process: number; key: string; sum: number; at: number }[] = [];
+    for (const [
+      position,
+      { node: writer, restarts, isolated, settlesMs, ...step },
+    ] of steps.entries()) {
+      cluster.getDelays = (from, to) => (from === isolated || to === isolated ? [] : [10]);
+      if (restarts) {
+        cluster.start(writer);
+        processes[writer]! += 3;
+      }
+      const change = { ...step.change, ...(position === 0 && FILLER) };
+      cluster.ask(writer, { type: 'add', change });
+      sums = sums.filter(({ at }) => cluster.time < at + TTL_MS);
+      for (const [key, amount] of Object.entries(change)) {
+        const process = processes[writer]!;
+        const own = sums.find((row) => row.process === process && row.key === key);
+        if (own) Object.assign(own, { sum: own.sum + amount, at: cluster.time });
+        else sums.push({ process, key, sum: amount, at: cluster.time });
+      }
+      cluster.run(50);
+      if (settlesMs === 0) continue;
+      cluster.getDelays = () => [10];
+      cluster.run(settlesMs);
+      const all: Record<string, number> = {};
+      for (const { key, sum, at } of sums)
+        if (cluster.time < at + TTL_MS) all[key] = (all[key] ?? 0) + sum;
+      for (const reader of [0, 1, 2]) {
+        const reply = cluster.ask(reader, { type: 'get' });
+        expect([reply.found, reply.all]).toEqual([KEYS.map((key) => all[key] ?? null), all]);
+      }
+    }
+  });
+
+it("a key's count is the sum of each process's live additions, despite partitions and restarts", () => {
+  expect(() => fc.assert(matchesSums(define()), { numRuns: runs(10, 300) })).not.toThrow();
+});
+
+it('the generated test detects a process that continues the sum of its predecessor', () => {
+  const value = counterMap({ ttlMs: TTL_MS });
+  const entryOf: typeof value.entryOf = (log, change, origin) =>
+    value.entryOf(log, change, origin.split(':')[0]!);
+  const property = matchesSums(define({ ...value, entryOf }));
+  expect(fc.check(property, { numRuns: 50, endOnFailure: true }).failed).toBe(true);
+});
+
+it.each([{ b: -1 }, { b: '1' }, { b: null }, { b: true }, { a: Number.MAX_VALUE }, 1, 'a'])(
+  'counterMap rejects the change %j, and stores none of it',
+  (change) => {
+    const cluster = new GossipCluster(define(), { nodeCount: 1 });
+    cluster.start(0);
+    cluster.ask(0, { type: 'add', change: { a: Number.MAX_VALUE } });
+    const body = { type: 'add', change: typeof change === 'object' ? { c: 1, ...change } : change };
+    expect(cluster.ask(0, body).text).toMatch(/can only grow|must be an object/);
+    expect(cluster.ask(0, { type: 'get' }).all).toEqual({ a: Number.MAX_VALUE });
+  },
+);
+
+it('counterMap requires ttlMs, and its types allow no deletion', () => {
+  // @ts-expect-error The options are required.
+  expect(() => counterMap()).toThrow('ttlMs must be');
+  defineReplicated({
+    requests: { reset: request({ key: Type.String() }), get: request({}, { a: Type.Number() }) },
+    value: counterMap({ ttlMs: 1 }),
+    answer: {
+      // @ts-expect-error An amount must be a number.
+      reset: (_, { key }) => ({ change: { [key]: undefined }, reply: {} }),
+      // @ts-expect-error A key can be absent.
+      get: (counts) => ({ reply: { a: counts['a'] } }),
+    },
+  });
+});
