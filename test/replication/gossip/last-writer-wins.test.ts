@@ -151,3 +151,26 @@ it('only a handler of a map can delete, and a wrapper keeps the type of its chan
     writes: [['a', 'x']],
   });
 });
+
+it('a change can have a literal type, also under a computed key', () => {
+  const requests = { put: request({ key: Type.String() }) };
+  const flags = defineReplicated({
+    requests,
+    value: lastWriterWins<true>(),
+    answer: { put: (_, { key }) => ({ change: { [key]: true }, reply: {} }) },
+  });
+  defineReplicated({
+    requests,
+    value: lastWriterWins<{ status: 'up' | 'down'; ports: (80 | 443)[] }>(),
+    answer: {
+      put: (_, { key }) => ({ change: { [key]: { status: 'up', ports: [80] } }, reply: {} }),
+    },
+  });
+  defineReplicated({
+    requests,
+    value: lastWriterWins<true>(),
+    // @ts-expect-error The value must be `true`.
+    answer: { put: (_, { key }) => ({ change: { [key]: false }, reply: {} }) },
+  });
+  expect(flags.requests).toBe(requests);
+});
