@@ -9,6 +9,7 @@ import { findPeer } from '../routing/routing-state.ts';
 import { getMapStatus } from '../storage/staged-state.ts';
 import { storeMessage } from '../storage/store-message.ts';
 import { applyUpdate } from './apply-update.ts';
+import { checkPeerClocks } from './check-clocks.ts';
 import { type Enqueue, getLinkId, type GossipContext } from './context.ts';
 import { probe, sendLeave, updateRoutes } from './update-routes.ts';
 
@@ -26,6 +27,7 @@ export function receiveMessage(
 ): Incoming | undefined {
   const table = getTableToRead(context, event);
   const message = unpack(event, table);
+  checkPeerClocks(context, message, enqueue);
   const stored = storeMessage(context, message);
   const changes: Partial<GossipContext> = Object.assign(
     {},

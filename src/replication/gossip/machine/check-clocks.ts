@@ -1,0 +1,49 @@
+import { type MapEntry, TICKS_PER_MS } from '../crdts/registers.ts';
+import { usesClock } from '../crdts/replicated-values.ts';
+import type { Incoming } from '../protocol/messages.ts';
+import type { Enqueue, GossipContext } from './context.ts';
+
+/** The two clocks aren't read at the same instant, so a smaller difference can be a pause. */
+const MIN_ERROR_MS = 100;
+
+const ADVICE = 'Synchronize the clocks of all nodes, and keep ttlMs far above their difference.';
+
+function getMaxErrorMs({ log }: GossipContext): number {
+  return Math.max(MIN_ERROR_MS, (usesClock(log) && log.values.ttlMs) || Infinity);
+}
+
+const formatSeconds = (ms: number) => `${Math.round(Math.abs(ms) / 100) / 10} s`;
+
+/** Warns if the system clock of an expiring map has jumped by more than a lifetime. */
+export function checkOwnClock(context: GossipContext, enqueue: Enqueue): void {
+  const { expiryClock, clockOffsetMs, now, nodeId } = context;
+  if (!expiryClock) return;
+  const offsetMs = expiryClock() - now();
+  if (clockOffsetMs === undefined) return enqueue.assign({ clockOffsetMs: offsetMs });
+  const jumpMs = offsetMs - clockOffsetMs;
+  if (Math.abs(jumpMs) <= getMaxErrorMs(context)) return;
+  enqueue.assign({ clockOffsetMs: offsetMs });
+  const [direction, effect] = jumpMs > 0 ? ['ahead', 'early'] : ['back', 'late'];
+  const text = `The system clock of ${nodeId} has jumped ${direction} by ${formatSeconds(jumpMs)}, which is more than ttlMs, so keys can expire ${effect}. ${ADVICE}`;
+  enqueue.emit({ type: 'log', text, level: 'warning' });
+}
+
+/** Warns once for each writer whose entry, or write in a state, is more than a lifetime in the future. */
+export function checkPeerClocks(
+  context: GossipContext,
+  { body }: Incoming,
+  enqueue: Enqueue,
+): void {
+  const { expiryClock, skewedOrigins = [], nodeId } = context;
+  if (!expiryClock || !body.news) return;
+  const [nowMs, maxErrorMs] = [expiryClock(), getMaxErrorMs(context)];
+  for (const entry of body.news.flatMap(({ values, mapState }) => mapState?.entries ?? values)) {
+    // The entries of a state aren't validated until the state is complete.
+    const { time, by } = Object(entry) as MapEntry;
+    const aheadMs = time / TICKS_PER_MS - nowMs;
+    if (!(aheadMs > maxErrorMs) || skewedOrigins.includes(by)) continue;
+    enqueue.assign({ skewedOrigins: [...skewedOrigins, by] });
+    const text = `A write by ${by} is ${formatSeconds(aheadMs)} ahead of the system clock of ${nodeId}, which is more than ttlMs, so nodes can lose keys or disagree about them. ${ADVICE}`;
+    return enqueue.emit({ type: 'log', text, level: 'warning' });
+  }
+}
