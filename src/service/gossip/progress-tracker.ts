@@ -1,4 +1,5 @@
 import type { GossipProgress } from '../../node/api/service-status.ts';
+import { MAX_TIMER_DELAY_MS } from '../../node/wire/timer-limit.ts';
 
 interface Waiter {
   test(progress: GossipProgress): boolean;
@@ -45,12 +46,17 @@ export class ProgressTracker {
     if (this.#endError) throw this.#endError;
     let waiter!: Waiter;
     const onAbort = () => waiter.reject(signal?.reason);
+    // The timer that expires keys doesn't keep the process running, but a caller that waits for it must.
+    const keepAlive = this.#current.hasExpiringKeys
+      ? setTimeout(() => {}, MAX_TIMER_DELAY_MS)
+      : undefined;
     try {
       await new Promise<void>((resolve, reject) => {
         this.#waiters.add((waiter = { test, resolve, reject }));
         signal?.addEventListener('abort', onAbort);
       });
     } finally {
+      clearTimeout(keepAlive);
       this.#waiters.delete(waiter);
       signal?.removeEventListener('abort', onAbort);
     }

@@ -25,6 +25,7 @@ export function getGossipStatus({ context }: { context: GossipContext }): Gossip
 export function getGossipProgress({ context }: { context: GossipContext }): GossipProgress {
   return {
     log: context.log,
+    hasExpiringKeys: context.expiryTimerAt !== undefined,
     isCaughtUp: !context.isCatchingUp,
     handover: getHandoverProgress(context),
   };
