@@ -26,7 +26,7 @@ function copyPlain(value: unknown, depth: number): Json | undefined {
       if (copied === undefined) return undefined;
       copy.push(copied);
     }
-    return copy;
+    return copy.slice(); // A node can store the copy, and `push` leaves room for 16 more items.
   }
   if (Object.getPrototypeOf(value) !== Object.prototype) return undefined;
   const copy: { [name: string]: Json } = {};

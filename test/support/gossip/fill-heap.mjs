@@ -46,13 +46,16 @@ try {
   ({ code } = error);
 }
 
-const statuses = new Set();
-for (const name of [...names, ...names]) {
+/** As a separate function, this doesn't hold a response during the next read. */
+async function readAll(name) {
   const response = await group.fetch(
     new Request(`http://localhost/${name}/all`, { method: 'POST' }),
   );
   await response.arrayBuffer();
-  statuses.add(response.status);
+  return response.status;
 }
+
+const statuses = new Set();
+for (const name of [...names, ...names]) statuses.add(await readAll(name));
 await group.close();
 process.stdout.write(JSON.stringify({ keyCount, code, statuses: [...statuses] }));

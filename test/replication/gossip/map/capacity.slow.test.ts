@@ -40,6 +40,10 @@ async function fill(plan: Plan): Promise<number> {
 
 /** Each number is about 99% of the keys that `e7139343` accepts on Node.js 20. */
 const rows: [Plan, number][] = [
+  [{ shape: 'fractions', length: 5, batchSize: 100 }, 105_000],
+  [{ shape: 'fractions', length: 10, batchSize: 100 }, 86_000],
+  [{ shape: 'object', length: 185, batchSize: 100 }, 65_300],
+  [{ shape: 'wideObject', length: 185, batchSize: 100 }, 44_800],
   [{ shape: 'text', length: 185, batchSize: 100 }, 73_500],
   [{ shape: 'text', length: 20_000, overwrites: 1000 }, 650],
   [{ shape: 'text', length: 185, batchSize: 100, ttlMs: 3_600_000 }, 0],
