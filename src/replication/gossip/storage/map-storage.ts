@@ -15,6 +15,9 @@ import { readStoredLog, toSnapshot } from './snapshot.ts';
 /** The weight of the expired keys that one step forgets, which is at most about 1,000 keys. */
 const FORGET_STEP_BYTES = 500_000;
 
+/** How many of a log's rows of origins a restart copies for each stored range. */
+const MAX_ROWS_PER_RANGE = 100;
+
 /** The additional storage state of a map that drops old entries. */
 export interface MapFields {
   generations: Generations;
@@ -38,7 +41,7 @@ export const atCurrentTime = <L extends ReplicatedLog>(
 ): L => (expiryClock ? raiseToClock(log, expiryClock) : log);
 
 /**
- * Merges stored ranges one at a time, so that generations end as they did before the restart. It drops
+ * Merges stored ranges in small steps, so that generations end as they did before the restart. It drops
  * entries only at the end, because a map that has since grown too large must keep its history. The
  * snapshot waits for the next append. Until then, an upgraded node can still be rolled back.
  */
@@ -47,8 +50,11 @@ export function restoreMap<L extends MapLog>(input: NodeInput, emptyLog: L) {
   const { log: initialLog, ranges } = readStoredLog(atCurrentTime(expiry, emptyLog), input.kept);
   let log = initialLog;
   let generations: Generations = { limit: getLogLimit(input), start: {}, replacedAtStart: 0 };
-  for (const range of ranges) {
-    log = log.merge([range]);
+  // Each merge copies a row for every origin, so a log with many origins needs larger steps.
+  const origins = new Set([...log.dropped.keys(), ...ranges.map(({ origin }) => origin)]);
+  const step = Math.ceil(origins.size / MAX_ROWS_PER_RANGE);
+  for (let first = 0; first < ranges.length; first += step) {
+    log = log.merge(ranges.slice(first, first + step));
     generations = advanceGenerations(log, generations);
   }
   ({ log, generations } = dropOldEntries(log, generations));
