@@ -66,14 +66,15 @@ const requestCompaction = (log: MapLog) =>
 
 /** Appends entries to a map. If that ends a generation, a snapshot replaces the older entries. */
 export function appendToMap(
-  storage: MapStorage,
+  storage: MapStorage & { expectedLogBytes?: number },
   ranges: readonly EntryRange[],
   request?: RequestEvent,
   reply?: object,
 ): Update<MapStorage> {
   const merged = atCurrentTime(storage, storage.latestLog).merge(ranges);
   const advanced = advanceGenerations(merged, storage.generations);
-  const { log, generations } = dropOldEntries(merged, advanced);
+  const isFull = (storage.expectedLogBytes ?? 0) >= advanced.limit;
+  const { log, generations } = dropOldEntries(merged, advanced, isFull);
   const { changes, emitted } = writeRanges(storage, log, ranges, request, reply);
   if (storage.hasDisk && (log !== merged || storage.owesSnapshot))
     emitted.push(requestCompaction(log));

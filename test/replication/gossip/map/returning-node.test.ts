@@ -1,0 +1,59 @@
+import { expect, it } from '@jest/globals';
+import { lastWriterWins } from 'maelstate/gossip';
+import { MapCluster } from '../../../support/gossip/map-cluster.ts';
+
+/** The log may use half of this memory. */
+const MEMORY_BYTES = 2e6;
+/** A value of this length takes a hundredth of the log's limit. */
+const PERCENT_TEXT = ' '.repeat(4700);
+
+function startCluster() {
+  const options = { nodeCount: 3, hasDisks: true, memoryLimit: MEMORY_BYTES };
+  const cluster = new MapCluster(lastWriterWins(), options).startAll();
+  cluster.run(6000);
+  /** Returns how many of the changes the node accepts. */
+  function write(node: number, count: number, getChange: (index: number) => object): number {
+    let accepted = 0;
+    for (let index = 0; index < count; index++) {
+      const body = { type: 'put', change: getChange(index) };
+      cluster.ask(node, body, ({ type }) => (accepted += Number(type === 'put_ok')));
+      cluster.run(50);
+    }
+    return accepted;
+  }
+  const getPercent = (node: number) => cluster.getStatus(node).logBytes! / (MEMORY_BYTES / 200);
+  return { cluster, write, getPercent };
+}
+
+const busy = () => ({ busy: PERCENT_TEXT });
+const withPrefix = (prefix: string) => (index: number) => ({ [prefix + index]: PERCENT_TEXT });
+
+it.each([52, 60])(
+  'a node that missed the first drop stays bounded while its peers overwrite a map of %d percent',
+  (percent) => {
+    const { cluster, write, getPercent } = startCluster();
+    write(0, 22, busy);
+    cluster.run(2000);
+    cluster.stop(2);
+    write(0, 8, busy);
+    write(1, percent, withPrefix('k'));
+    cluster.start(2);
+    cluster.run(3000);
+    expect([0, 2].map((node) => cluster.getContext(node).log.dropped.size)).toEqual([1, 0]);
+    for (let round = 0; round < 6; round++) {
+      expect(write(0, 50, busy)).toBe(50);
+      expect(getPercent(2)).toBeLessThan(130);
+    }
+    expect(write(2, 1, busy)).toBe(1);
+    expect(JSON.stringify(cluster.hosts[2]!.disk).length).toBeLessThan(30 * PERCENT_TEXT.length);
+  },
+);
+
+it('a full map that has kept its history gets room again as soon as it deletes values', () => {
+  const { cluster, write } = startCluster();
+  write(0, 70, withPrefix('k'));
+  write(0, 100, busy);
+  expect(write(0, 1, withPrefix('new'))).toBe(0);
+  cluster.put(0, {}, ['k0', 'k1', 'k2', 'k3']);
+  expect(write(0, 1, withPrefix('new'))).toBe(1);
+});
