@@ -57,3 +57,40 @@ it('a full map that has kept its history gets room again as soon as it deletes v
   cluster.put(0, {}, ['k0', 'k1', 'k2', 'k3']);
   expect(write(0, 1, withPrefix('new'))).toBe(1);
 });
+
+it.each([
+  ['was stopped', 1],
+  ['was stopped', 20],
+  ['was cut off', 1],
+])('a node that %s accepts writes while it gets overwrites of %d keys each', (fault, keyCount) => {
+  const { cluster, write, getPercent } = startCluster();
+  const text = keyCount === 1 ? PERCENT_TEXT : '';
+  const refresh = (index: number) =>
+    Object.fromEntries(
+      Array.from({ length: keyCount }, (_, key) => [`${index % 20}/${key}`, text]),
+    );
+  write(0, 80, refresh);
+  cluster.run(2000);
+  if (fault === 'was stopped') cluster.stop(2);
+  cluster.getDelays = (from, to) => (from === 2 || to === 2 ? [] : [10]);
+  write(0, 300, refresh);
+  // Only the version vectors arrive.
+  cluster.getDelays = (_, to, body) => (to === 2 && (body.news ?? body.values) ? [] : [10]);
+  if (fault === 'was stopped') cluster.start(2);
+  cluster.run(30_000);
+  expect(cluster.getContext(2).announced).not.toEqual({});
+  expect(write(2, 5, withPrefix('new'))).toBe(5);
+  expect([getPercent(2) < 60, cluster.hosts[2]!.logs]).toEqual([true, []]);
+});
+
+it('a node that has seen only new keys leaves room for the entries that its peers announce', () => {
+  const { cluster, write } = startCluster();
+  write(0, 50, withPrefix('a'));
+  cluster.run(2000);
+  cluster.stop(2);
+  write(0, 45, withPrefix('b'));
+  cluster.getDelays = (_, to, body) => (to === 2 && (body.news ?? body.values) ? [] : [10]);
+  cluster.start(2);
+  cluster.run(30_000);
+  expect(write(2, 50, withPrefix('c'))).toBeLessThan(10);
+});
