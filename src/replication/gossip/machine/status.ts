@@ -1,6 +1,6 @@
 import type { GossipProgress, GossipStatus } from 'maelstate';
 import type { GossipContext } from './context.ts';
-import { getLogLimit } from '../storage/log-limit.ts';
+import { getRemainingLimit } from '../storage/log-memory.ts';
 import { getHandoverProgress } from '../membership/handover.ts';
 
 /** Returns the number of entries that the node's log reflects, including superseded entries. */
@@ -9,7 +9,7 @@ export const countEntries = ({ log }: GossipContext): number =>
 
 export function getGossipStatus({ context }: { context: GossipContext }): GossipStatus {
   const { nodeIds: members, hub = null, unreached, isDiskStalled, expectedLogBytes = 0 } = context;
-  const logLimitBytes = Math.round(getLogLimit(context));
+  const logLimitBytes = Math.round(getRemainingLimit(context));
   return {
     members,
     ...(context.hasOpenMembership && { isOpen: true }),

@@ -12,3 +12,12 @@ export function getLogLimit({ memory, nodeIds, hasOpenMembership }: NodeInput): 
   const isInCluster = nodeIds.length > 1 || hasOpenMembership;
   return LOG_MEMORY_FRACTION[isInCluster ? 'inCluster' : 'alone'] * (memory?.().limit ?? Infinity);
 }
+
+/** Up to this fraction of the limit, the other logs of a process fit in the room that it leaves. */
+const MAX_IGNORED_SHARE = 0.05;
+
+/** Returns how much of the log's limit the other gossip services of its process take. */
+export function getOthersBytes(node: NodeInput): number {
+  const share = node.memory?.().othersShare ?? 0;
+  return share > MAX_IGNORED_SHARE ? share * getLogLimit(node) : 0;
+}

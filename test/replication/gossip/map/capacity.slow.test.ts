@@ -47,6 +47,7 @@ const rows: [Plan, number][] = [
   [{ shape: 'text', length: 185, batchSize: 100 }, 73_500],
   [{ shape: 'text', length: 20_000, overwrites: 1000 }, 650],
   [{ shape: 'text', length: 185, batchSize: 100, ttlMs: 3_600_000 }, 0],
+  [{ shape: 'text', length: 185, batchSize: 100, mapCount: 4 }, 73_500],
 ];
 
 it.each(some(rows, 1))(
@@ -57,3 +58,7 @@ it.each(some(rows, 1))(
     expect(await fill({ ...plan, dataDir, overwrites: 0, prefix: 'n' })).toBe(0);
   },
 );
+
+it('four maps of one process reject changes before they fill its heap', async () => {
+  expect(await fill({ shape: 'text', length: 20_000, mapCount: 4 })).toBeGreaterThan(1280);
+});
