@@ -27,7 +27,7 @@ export interface MapFields {
   expiryClock?: () => number;
 }
 
-export type MapStorage = LogStorage<MapLog> & MapFields;
+export type MapStorage = LogStorage<MapLog> & MapFields & Pick<NodeInput, 'memory'>;
 type AnyStorage = LogStorage & Partial<MapFields>;
 
 /** Returns whether the log is a map that drops old entries. */
@@ -61,6 +61,9 @@ export function restoreMap<L extends MapLog>(input: NodeInput, emptyLog: L) {
   return { log, generations, owesSnapshot: log.dropped !== initialLog.dropped, ...expiry };
 }
 
+const advance = ({ generations, memory }: MapStorage, log: MapLog) =>
+  advanceGenerations(log, generations, memory?.().sharerCount);
+
 const requestCompaction = (log: MapLog) =>
   ({ type: 'disk.snapshot', snapshot: toSnapshot(log), isSummary: true }) as const;
 
@@ -72,7 +75,7 @@ export function appendToMap(
   reply?: object,
 ): Update<MapStorage> {
   const merged = atCurrentTime(storage, storage.latestLog).merge(ranges);
-  const advanced = advanceGenerations(merged, storage.generations);
+  const advanced = advance(storage, merged);
   const isFull = (storage.expectedLogBytes ?? 0) >= advanced.limit;
   const { log, generations } = dropOldEntries(merged, advanced, isFull);
   const { changes, emitted } = writeRanges(storage, log, ranges, request, reply);
@@ -94,7 +97,7 @@ export function forgetExpiredKeys(storage: MapStorage, sent: ReplicatedLog): Upd
   const advanced =
     values.keyCount === 0
       ? endGenerations(after, storage.generations, sent.version())
-      : advanceGenerations(after, storage.generations);
+      : advance(storage, after);
   const { log, generations } = dropOldEntries(after, advanced);
   const { changes, emitted } = writeRanges(storage, log, []);
   const needsSnapshot = storage.hasDisk && (log !== after || storage.owesSnapshot);
