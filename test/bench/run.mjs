@@ -10,7 +10,11 @@ const benchmarks = {
   faults: ['Gossip convergence time and cost while a fault lasts', 'gossip/faults.mjs'],
   scale: ['Gossip with large clusters, and with a backlog on a narrow link', 'gossip/scale.mjs'],
   growth: ['Cost of a broadcast as the stored set grows', 'gossip/growth.mjs'],
-  map: ['File size, memory, and restart time of an overwritten gossip map', 'gossip/map.mjs'],
+  map: [
+    'Files, memory, and pauses of gossip maps with overwritten or expiring keys',
+    'gossip/map.mjs',
+    'gossip/expiry.mjs',
+  ],
   'shared-state': [
     'A gossip service in an application, against NATS KV',
     'gossip/shared-state.mjs',

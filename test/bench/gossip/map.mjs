@@ -1,20 +1,15 @@
 // `npm run bench -- map` overwrites ten keys of `bin/flags`, and measures its file, its memory, and a
 // restart. If BENCH_CONTROL names another built checkout, the million writes alternate between them.
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { alternate, formatRatio, median, printTable } from '../support/compare.mjs';
+import { measureFiles } from '../support/measure-files.mjs';
 import { startNodeProcess } from '../support/node-process.mjs';
 
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 3);
 const CONTROL = process.env.BENCH_CONTROL;
 const BATCH_SIZE = 1000;
-
-/** Returns the size of the files in a directory, including a snapshot that is being written. */
-const measureFiles = (directory) =>
-  readdirSync(directory)
-    .map((name) => statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0)
-    .reduce((sum, size) => sum + size, 0);
 
 async function measure(checkout, writes) {
   const dataDir = mkdtempSync(join(tmpdir(), 'maelstate-bench-'));
