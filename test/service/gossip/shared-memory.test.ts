@@ -53,7 +53,7 @@ it.each([1, 2, 4])(
       expect(logBytes / logLimitBytes).toBeCloseTo(1, 1);
     }
     expect(lines.at(-1)).toMatch(
-      count > 1 ? /has reached .* shares with/ : /has reached .* MB, so/,
+      count > 1 ? /has reached .* its process share/ : /has reached .* MB, so/,
     );
   },
 );

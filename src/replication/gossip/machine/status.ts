@@ -1,6 +1,6 @@
 import type { GossipProgress, GossipStatus } from 'maelstate';
 import type { GossipContext } from './context.ts';
-import { getRemainingLimit } from '../storage/log-memory.ts';
+import { getRemainingLimit } from '../storage/log-limit.ts';
 import { getHandoverProgress } from '../membership/handover.ts';
 
 /** Returns the number of entries that the node's log reflects, including superseded entries. */

@@ -1,10 +1,38 @@
-import type { NodeInput } from 'maelstate';
+import type { LogEvent, NodeInput } from 'maelstate';
 
 /**
  * The fraction of the available memory that the log may use. A cluster needs room for the changes
  * that its nodes accept at the same time.
  */
 const LOG_MEMORY_FRACTION = { alone: 2 / 3, inCluster: 1 / 2 };
+
+/**
+ * The other gossip services of a process don't count while they take at most this fraction of the limit
+ * together, so that a large log beside small ones has all of its room.
+ */
+const MAX_IGNORED_SHARE = 0.05;
+
+/** The fraction of the limit at which a warning is logged. */
+const WARNING_THRESHOLD = 0.8;
+
+/**
+ * A full log crosses its limit again whenever a key expires, perhaps in another service. It then
+ * repeats an alert only after it has been below this fraction of the limit.
+ */
+const RECOVERY_THRESHOLD = 0.5;
+
+const ADVICE =
+  'Raise the limit on all nodes with NODE_OPTIONS=--max-old-space-size=MB, or move the data to a new cluster. See the guide "Operate a gossip service".';
+
+/** How much of its limit a service's log uses. */
+export interface LimitUse {
+  /** The estimated memory of the log, including entries that are in flight from peers. */
+  expectedLogBytes?: number;
+  /** The fraction of the limit that the log takes from the other gossip services of its process. */
+  memoryShare?: number;
+  /** The used memory up to which the node has logged its alerts. */
+  alertedBytes?: number;
+}
 
 /** Returns the memory that the log may use. Only a service has a limit. */
 export function getLogLimit({ memory, nodeIds, hasOpenMembership }: NodeInput): number {
@@ -13,11 +41,51 @@ export function getLogLimit({ memory, nodeIds, hasOpenMembership }: NodeInput): 
   return LOG_MEMORY_FRACTION[isInCluster ? 'inCluster' : 'alone'] * (memory?.().limit ?? Infinity);
 }
 
-/** Up to this fraction of the limit, the other logs of a process fit in the room that it leaves. */
-const MAX_IGNORED_SHARE = 0.05;
-
 /** Returns how much of the log's limit the other gossip services of its process take. */
-export function getOthersBytes(node: NodeInput): number {
+function getOthersBytes(node: NodeInput): number {
   const share = node.memory?.().othersShare ?? 0;
   return share > MAX_IGNORED_SHARE ? share * getLogLimit(node) : 0;
+}
+
+/** Returns the memory that counts toward the limit, including that of the other services. */
+function getUsedBytes(
+  node: NodeInput,
+  { expectedLogBytes = 0, memoryShare = 0 }: LimitUse,
+): number {
+  const othersBytes = getOthersBytes(node);
+  if (othersBytes === 0) return expectedLogBytes;
+  return Math.max(expectedLogBytes, memoryShare * getLogLimit(node) + othersBytes);
+}
+
+/** Returns the value of `expectedLogBytes` at which the node rejects changes. */
+export function getRemainingLimit(node: NodeInput & LimitUse): number {
+  const { expectedLogBytes } = node;
+  const lostBytes =
+    expectedLogBytes === undefined ? 0 : getUsedBytes(node, node) - expectedLogBytes;
+  return Math.max(0, getLogLimit(node) - lostBytes);
+}
+
+/** Logs when a new estimate nears or reaches the limit. */
+export function checkAlerts(node: NodeInput & LimitUse, estimate: LimitUse, keysExpire: boolean) {
+  const { alertedBytes: before = 0, nodeId } = node;
+  const [after, limit] = [getUsedBytes(node, estimate), getLogLimit(node)];
+  const crosses = (bytes: number) => before < bytes && after >= bytes;
+  const emitted: LogEvent[] = [];
+  if (crosses(limit)) {
+    const text = `The log has reached ${formatLimit(node)}, so ${nodeId} is rejecting changes. ${ADVICE}`;
+    emitted.push({ type: 'log', level: 'error', text });
+  } else if (crosses(WARNING_THRESHOLD * limit)) {
+    const text = `The log is close to ${formatLimit(node)}. ${ADVICE}`;
+    emitted.push({ type: 'log', level: 'warning', text });
+  }
+  const canFlap = after >= RECOVERY_THRESHOLD * limit && (keysExpire || getOthersBytes(node) > 0);
+  return { alertedBytes: canFlap ? Math.max(before, after) : after, emitted };
+}
+
+export const formatRejection = (node: NodeInput): string =>
+  `Change rejected because the log has reached ${formatLimit(node)}. ${ADVICE}`;
+
+function formatLimit(node: NodeInput): string {
+  const sharing = getOthersBytes(node) > 0 ? ', which the services of its process share' : '';
+  return `its memory limit of ${Math.round(getLogLimit(node) / 1e6)} MB${sharing}`;
 }
