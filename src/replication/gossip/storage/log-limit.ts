@@ -68,7 +68,8 @@ export function getRemainingLimit(node: NodeInput & LimitUse): number {
 /** Logs when a new estimate nears or reaches the limit. */
 export function checkAlerts(node: NodeInput & LimitUse, estimate: LimitUse, keysExpire: boolean) {
   const { alertedBytes: before = 0, nodeId } = node;
-  const [after, limit] = [getUsedBytes(node, estimate), getLogLimit(node)];
+  const after = getUsedBytes(node, estimate);
+  const limit = getLogLimit(node);
   const crosses = (bytes: number) => before < bytes && after >= bytes;
   const emitted: LogEvent[] = [];
   if (crosses(limit)) {
