@@ -16,10 +16,9 @@ const formatSeconds = (ms: number) => `${Math.round(Math.abs(ms) / 100) / 10} s`
 
 /** Warns if the system clock of an expiring map has jumped by more than a lifetime. */
 export function checkOwnClock(context: GossipContext, enqueue: Enqueue): void {
-  const { expiryClock, clockOffsetMs, now, nodeId } = context;
+  const { expiryClock, clockOffsetMs = 0, now, nodeId } = context;
   if (!expiryClock) return;
   const offsetMs = expiryClock() - now();
-  if (clockOffsetMs === undefined) return enqueue.assign({ clockOffsetMs: offsetMs });
   const jumpMs = offsetMs - clockOffsetMs;
   if (Math.abs(jumpMs) <= getMaxErrorMs(context)) return;
   enqueue.assign({ clockOffsetMs: offsetMs });
