@@ -11,7 +11,9 @@ export function estimateBytes(given: unknown, copies: number): number {
   const value = hasToJson(given) ? given.toJSON() : given;
   if (typeof value === 'string')
     return BYTES.primitive + copies * value.length * (/[\u0100-\uffff]/.test(value) ? 2 : 1);
-  if (typeof value === 'number' && String(value).length > 4) return BYTES.primitive;
+  // Formatting a timestamp would be slow.
+  if (typeof value === 'number' && (value > 9999 || String(value).length > 4))
+    return BYTES.primitive;
   if (typeof value !== 'object' || value === null) return BYTES.shortPrimitive;
   if (Array.isArray(value))
     return value.reduce((sum: number, item) => sum + estimateBytes(item, copies), BYTES.object);
