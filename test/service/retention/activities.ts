@@ -12,7 +12,7 @@ import { waitUntil } from '../../support/wait-until.ts';
 import { type Activity, repeat } from './find-growth.ts';
 import { getResidentId, PATIENT, startJobs } from './job.ts';
 import type { ProcessUsage } from './measure-process.ts';
-import { gossipCounter, raftSet, startCluster, startRelayNode } from './nodes.ts';
+import { expiringMap, gossipCounter, raftSet, startCluster, startRelayNode } from './nodes.ts';
 
 /** A running node or service, and the activities to repeat on it. */
 export interface Subject {
@@ -200,6 +200,15 @@ export const raft = (options: ServeOptions) => cluster(raftSet, options);
 /** The log on disk has a slack of 50,000 entries. */
 export const gossip = (options: ServeOptions) =>
   cluster(gossipCounter, options, { storedBytes: 800 });
+
+export async function expiry(options: ServeOptions): Promise<Subject> {
+  const { writeAndRead } = await startCluster(expiringMap, options);
+  return {
+    activities: [
+      { name: 'keys that expire', times: 500, run: writeAndRead, settle: () => delay(2000) },
+    ],
+  };
+}
 
 /** Leaks every resource, to show that the measurement notices. */
 export async function injectedLeak({ dataDir }: ServeOptions): Promise<Subject> {

@@ -1,7 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { counter, defineReplicated } from 'maelstate/gossip';
+import { counter, defineReplicated, lastWriterWins } from 'maelstate/gossip';
 import { defineService, request, Type, VersionedMap } from 'maelstate/raft';
 import { serve, type ServeOptions } from 'maelstate/service';
 import type { Body } from '../../../src/node/wire/message.ts';
@@ -68,7 +68,19 @@ export const gossipCounter = defineReplicated({
   },
 });
 
-/** Runs three nodes of `raftSet` or `gossipCounter` in this process. */
+export const expiringMap = defineReplicated({
+  name: 'map',
+  requests,
+  isRead: ({ type }) => type === 'read',
+  value: lastWriterWins<true>({ ttlMs: 1000 }),
+  answer: {
+    add: (_, { key }) => ({ change: { [key]: true }, reply: {} }),
+    remove: (_, { key }) => ({ change: { [key]: undefined }, reply: {} }),
+    read: () => ({ reply: {} }),
+  },
+});
+
+/** Runs three nodes of one of these services in this process. */
 export async function startCluster(service: object, options: ServeOptions) {
   const nodes = await Promise.all(
     NODE_IDS.map((id) =>

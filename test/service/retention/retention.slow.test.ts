@@ -48,6 +48,7 @@ test.each(some<SubjectName>(['actors', 'clients', 'fastNode', 'xstateNode', 'res
 describeOnNats('on NATS', () => {
   const rows: [SubjectName, ServeOptions][] = [
     ['gossip', {}],
+    ['expiry', {}],
     ['raft', { keptEntries: 1 }],
   ];
   test.each(some(rows, 1))(
