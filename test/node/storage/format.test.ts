@@ -206,7 +206,7 @@ it('encodeFrameHeader rejects a frame that would be too large to read', async ()
 describe.each([
   ['Raft', raftMigrations.length],
   ['gossip', createGossipMigrations(growingSet.nothing).length],
-])('after a migration is appended to those of %s', (_, count) => {
+])('after %s gets another migration', (_, count) => {
   /** Returns the positions of the migrations that a log gets. */
   function listApplied(format: number) {
     const migrations = Array.from({ length: count + 1 }, (_item, index) => (data: any) => ({

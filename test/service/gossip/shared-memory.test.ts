@@ -65,7 +65,7 @@ it('a set and an expiring map share the limit with a map', async () => {
   expect(await fill([await start()])).toBe(31);
 });
 
-it('a large map beside small ones has the whole limit, even if they are busy', async () => {
+it('a large map next to small ones has the whole limit, even if they are busy', async () => {
   const small = [await start(), await start(), await start()];
   for (let count = 0; count < 20; count++)
     for (const map of small) await map.put({ change: { busy: PERCENT_TEXT.slice(5000) } });

@@ -18,8 +18,8 @@ export interface Register {
 }
 
 /**
- * Short texts share a block of this size, because each buffer takes about 90 bytes of the heap. One
- * register keeps its whole block in memory, so a block is no larger than the weight of a write.
+ * Short JSON strings share a block of this size, because each buffer takes about 90 bytes of the heap. One
+ * register keeps its whole block in memory, so a block is smaller than the weight of any object's write.
  */
 const BLOCK_BYTES = 512;
 

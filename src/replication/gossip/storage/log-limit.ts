@@ -8,7 +8,7 @@ const LOG_MEMORY_FRACTION = { alone: 2 / 3, inCluster: 1 / 2 };
 
 /**
  * The other gossip services of a process don't count while they take at most this fraction of the limit
- * together, so that a large log beside small ones has all of its room.
+ * together, so that a large log next to small ones has all of its room.
  */
 const MAX_IGNORED_SHARE = 0.05;
 
@@ -47,7 +47,7 @@ function getOthersBytes(node: NodeInput): number {
   return share > MAX_IGNORED_SHARE ? share * getLogLimit(node) : 0;
 }
 
-/** Returns the memory that counts toward the limit, including that of the other services. */
+/** Returns the memory that counts toward the limit, including the other services' logs. */
 function getUsedBytes(
   node: NodeInput,
   { expectedLogBytes = 0, memoryShare = 0 }: LimitUse,
