@@ -13,8 +13,8 @@ export interface Receiver {
   owesSyncResponse: boolean;
   /** When entries last arrived from the peer. */
   entriesReceivedAt: number;
-  /** When the peer's last regular broadcast arrived. */
-  broadcastReceivedAt: number;
+  /** When the peer's last regular round arrived. */
+  roundReceivedAt: number;
 }
 
 export const initialReceiver: Receiver = {
@@ -22,7 +22,7 @@ export const initialReceiver: Receiver = {
   owesAck: false,
   owesSyncResponse: false,
   entriesReceivedAt: -Infinity,
-  broadcastReceivedAt: -Infinity,
+  roundReceivedAt: -Infinity,
 };
 
 /** Accepts a message, so that this node's next message acknowledges it. */
@@ -34,9 +34,9 @@ export function accept(
   return { ...receiver, received: seq, owesSyncResponse };
 }
 
-export function recordEntries(receiver: Receiver, isBroadcast: boolean, now: number): Receiver {
-  const broadcastReceivedAt = isBroadcast ? now : receiver.broadcastReceivedAt;
-  return { ...receiver, owesAck: true, entriesReceivedAt: now, broadcastReceivedAt };
+export function recordEntries(receiver: Receiver, isRound: boolean, now: number): Receiver {
+  const roundReceivedAt = isRound ? now : receiver.roundReceivedAt;
+  return { ...receiver, owesAck: true, entriesReceivedAt: now, roundReceivedAt };
 }
 
 /** Records that this node has sent a message. */

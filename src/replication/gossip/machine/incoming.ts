@@ -20,7 +20,7 @@ import { probe, sendLeave, updateRoutes } from './update-routes.ts';
  */
 
 /** Unpacks and stores a message. Returns it if it can go on to its link now. */
-export function receiveMessage(
+export function storeIncoming(
   context: GossipContext,
   event: GossipEvent,
   enqueue: Enqueue,

@@ -74,10 +74,10 @@ function updateLinks(
     if (nodeWantsLink && status === 'responding') sendLeave(id, enqueue);
     enqueue.stopChild(getLinkId(id));
   }
-  // Broadcasts skip the hub, so its link would miss the entries that are waiting for the next one.
+  // Rounds skip the hub, so its link would miss the entries that are waiting for the next one.
   const { hub, log } = after;
   if (hub !== undefined && hub !== before.hub && findPeer(before, hub))
-    enqueue.sendTo(getLinkId(hub), { type: 'news', log });
+    enqueue.sendTo(getLinkId(hub), { type: 'log.changed', log });
 }
 
 /** The primary hub doesn't have to ask for its links, because every node keeps them. */

@@ -19,35 +19,35 @@ export type GossipTiming = ReturnType<typeof computeGossipTiming>;
  * Derives the protocol's timeouts from the staleness budget, the target maximum time for a change
  * to reach every node.
  *
- * A change travels to the hub, waits for at most one broadcast interval, and travels to the
+ * A change travels to the hub, waits for at most one round interval, and travels to the
  * followers. The budget reserves three latencies for these two hops, and the rest is the interval.
  * A latency is at most a sixth of the budget, so a round trip is at most a third. Each wait for a
  * response is well above that, because a needless retry costs messages.
  */
-export function computeGossipTiming(budgetMs: number) {
-  const latencyMs = Math.min(budgetMs / 6, MAX_LATENCY_MS);
-  const broadcastIntervalMs = budgetMs - 3 * latencyMs;
-  const retryMs = 0.8 * budgetMs;
-  const maxRetryMs = 4 * budgetMs;
+export function computeGossipTiming(stalenessMs: number) {
+  const latencyMs = Math.min(stalenessMs / 6, MAX_LATENCY_MS);
+  const roundIntervalMs = stalenessMs - 3 * latencyMs;
+  const retryMs = 0.8 * stalenessMs;
+  const maxRetryMs = 4 * stalenessMs;
   return {
-    /** The minimum interval between a hub's broadcasts. A longer interval sends fewer messages. */
-    broadcastIntervalMs,
+    /** The minimum interval between a hub's rounds. A longer interval sends fewer messages. */
+    roundIntervalMs,
     /** How long a follower batches new entries: a fifth of the spare third latency. */
     batchMs: 0.2 * latencyMs,
     /**
-     * How long a follower holds new entries after a broadcast from the hub. The broadcast and the
-     * entries take one latency each. The entries still reach the hub before its next broadcast if
+     * How long a follower holds new entries after a round from the hub. The round and the
+     * entries take one latency each. The entries still reach the hub before its next round if
      * CPU load delays them by another 1.5 latencies.
      */
-    holdMs: broadcastIntervalMs - 3.5 * latencyMs,
+    holdMs: roundIntervalMs - 3.5 * latencyMs,
     /**
-     * How long a hub can delay an acknowledgment, which usually goes out with its next broadcast.
+     * How long a hub can delay an acknowledgment, which usually goes out with its next round.
      */
-    hubAckMs: broadcastIntervalMs,
+    hubAckMs: roundIntervalMs,
     /** How long a follower can delay an acknowledgment, to cover several messages with one. */
-    followerAckMs: budgetMs,
+    followerAckMs: stalenessMs,
     /** Additional time to wait before an acknowledgment is considered lost: 1.8 round trips. */
-    ackGraceMs: 0.6 * budgetMs,
+    ackGraceMs: 0.6 * stalenessMs,
     /** The initial delay before a sync request is retried: 2.4 round trips. */
     retryMs,
     /** The maximum delay before a sync request is retried, which the fourth attempt reaches. */
@@ -60,9 +60,9 @@ export function computeGossipTiming(budgetMs: number) {
     /** The limit of that timeout on a slow network. A longer round trip counts as a failure. */
     maxProbeTimeoutMs: Math.max(7200, 3 * maxRetryMs),
     /** How long a newly started primary hub waits for its followers: 1.5 round trips. */
-    connectWaitMs: 0.5 * budgetMs,
+    connectWaitMs: 0.5 * stalenessMs,
     /** How long the primary hub can be silent before it is probed. This sets the cost of idling. */
-    maxSilenceMs: Math.max(20_000, 10 * budgetMs),
+    maxSilenceMs: Math.max(20_000, 10 * stalenessMs),
     /**
      * How often a node probes a detour that is silent or broken. A partition can cause a detour for
      * every pair of nodes, so a shorter interval is expensive.

@@ -8,7 +8,7 @@ export interface RoutingState extends Routes {
   /** The node with the lowest ID, which is the hub of all other nodes unless there is a fault. */
   primaryHub: EndpointId;
   /**
-   * The peers that get new entries without waiting for a broadcast: the primary hub, followed by
+   * The peers that get new entries without waiting for a round: the primary hub, followed by
    * the current hub if it differs. Empty on the primary hub.
    */
   hubs: readonly EndpointId[];
@@ -18,7 +18,7 @@ export interface RoutingState extends Routes {
   isAwaitingFollowers: boolean;
   /** The time before which no peer counts as lost, because it may still be starting. */
   graceEndsAt: number;
-  /** Whether `unreached` has changed since the last broadcast. */
+  /** Whether `unreached` has changed since the last round. */
   owesReport: boolean;
 }
 

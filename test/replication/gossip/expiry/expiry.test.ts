@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { defineReplicated, lastWriterWins, request, Type } from 'maelstate/gossip';
 import { getMapState } from '../../../../src/replication/gossip/crdts/map-state.ts';
-import { planCatchUp } from '../../../../src/replication/gossip/link/transfer.ts';
+import { planTransfer } from '../../../../src/replication/gossip/link/transfer.ts';
 import { GossipCluster } from '../../../support/gossip/cluster.ts';
 import { MapCluster } from '../../../support/gossip/map-cluster.ts';
 
@@ -206,7 +206,7 @@ function forget(keyCount: number) {
 }
 
 const pin = (keyCount: number): any =>
-  planCatchUp(undefined, forget(keyCount), {}, { origin: 'n0:1' } as never);
+  planTransfer(undefined, forget(keyCount), {}, { origin: 'n0:1' } as never);
 
 it('a state for a disk or a peer never holds half of an expired change', () => {
   const listKeys = (entries: Iterable<any>) => [...entries].map(({ writes }) => writes[0][0]);

@@ -15,7 +15,7 @@ import { acknowledge, assumeEntries, isValidAck, setLog, startSession } from './
  *
  * @param log The local node's log, which already has the message's entries.
  */
-export function receiveGossip(state: LinkState, body: GossipBody, log: ReplicatedLog): LinkState {
+export function applyIncoming(state: LinkState, body: GossipBody, log: ReplicatedLog): LinkState {
   const { seq, ack, has } = body;
   if (ack === 0) return handleNewSession(state, body);
   if (ack > state.sender.sent) return handleStaleAck(skipUsedNumbers(state, ack), body);
@@ -73,12 +73,12 @@ function handleStaleAck(state: LinkState, { seq, ask }: GossipBody): LinkState {
 function recordAckAndEntries(state: LinkState, { ack, news }: GossipBody): LinkState {
   const now = state.settings.now();
   const sender = acknowledge(state.sender, ack, now);
-  // A response to this node's version vector is off schedule, so it doesn't count as a broadcast.
-  const isBroadcast = state.sender.acknowledged >= sender.versionSeq;
+  // A response to this node's version vector is off schedule, so it doesn't count as a round.
+  const isRound = state.sender.acknowledged >= sender.versionSeq;
   return {
     ...state,
     sender: news ? assumeEntries(sender, news) : sender,
-    receiver: news ? recordEntries(state.receiver, isBroadcast, now) : state.receiver,
+    receiver: news ? recordEntries(state.receiver, isRound, now) : state.receiver,
     detector: recordAck(state.detector, ack, now),
     tries: 0,
   };
