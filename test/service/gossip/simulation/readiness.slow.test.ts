@@ -40,6 +40,10 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
     await world.run(30_000);
   });
 
+  test('warns that the data is lost only if all processes stop', () => {
+    expect(source.grep(/in memory only/)).toEqual([expect.stringContaining('all processes stop')]);
+  });
+
   test("doesn't catch up with another new process while their source reconnects", async () => {
     const [first, second] = [start(), start()];
     await world.run(1000);
