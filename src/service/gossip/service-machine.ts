@@ -1,4 +1,4 @@
-import { assign, raise } from 'xstate';
+import { raise } from 'xstate';
 import { MAX_MISSED_PINGS } from '../../transport/nats/connect-to-nats.ts';
 import type { ServiceContext } from './service-context.ts';
 import { serviceSetup } from './service-setup.ts';
@@ -53,7 +53,7 @@ export const gossipServiceMachine = serviceSetup.createMachine({
                 src: 'findPeers',
                 input,
                 onError,
-                onDone: { target: 'claimingId', actions: assign(({ event }) => event.output) },
+                onDone: { target: 'claimingId', actions: 'recordPeers' },
               },
             },
             claimingId: { invoke: { src: 'claimId', input, onError, onDone: 'claimed' } },

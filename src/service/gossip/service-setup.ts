@@ -124,6 +124,7 @@ export const serviceSetup = setup({
       context.notifyLifecycle({ type: 'node.stopped', failure: message || name });
     },
     announce: ({ context }) => context.membership?.announce(),
+    recordPeers: assign(({ event }) => ('output' in event ? (event.output as object) : {})),
     recordNode: assign(({ event }) => (event.type === 'node.started' ? { node: event.node } : {})),
     sendSources: emit(({ context }) => listSources(context)),
     updateSources: enqueueActions(({ context, event, enqueue }) => {
