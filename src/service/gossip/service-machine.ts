@@ -5,8 +5,8 @@ import { serviceSetup } from './service-setup.ts';
 
 const input = ({ context }: { context: ServiceContext }) => context;
 const onError = { target: '#stopped', actions: 'fail' } as const;
-const giveUp = { target: 'serving', actions: ['warnAboutMissingData', 'becomeReady'] } as const;
-const stop = [{ guard: 'hasNothingToHandOver', target: 'stopped' }, 'handingOver'] as const;
+const giveUp = { target: 'ready', actions: ['warnAboutMissingData', 'clearSources'] } as const;
+const stop = [{ guard: 'isEmptyOrAlone', target: 'stopped' }, 'handingOver'] as const;
 
 /**
  * The life of a gossip service on NATS.
@@ -47,7 +47,7 @@ export const gossipServiceMachine = serviceSetup.createMachine({
                 ],
               },
             },
-            waitingForPeers: { always: { guard: 'havePeersReconnected', target: 'findingPeers' } },
+            waitingForPeers: { always: { guard: 'isReconnectWaitOver', target: 'findingPeers' } },
             findingPeers: {
               invoke: {
                 src: 'findPeers',
@@ -71,7 +71,7 @@ export const gossipServiceMachine = serviceSetup.createMachine({
           on: {
             'node.started': [
               { guard: 'mayLackDataOfPeers', target: 'catchingUp', actions: 'recordNode' },
-              { target: 'serving', actions: 'recordNode' },
+              { target: 'ready', actions: 'recordNode' },
             ],
             stop: 'stopped',
           },
@@ -82,17 +82,20 @@ export const gossipServiceMachine = serviceSetup.createMachine({
             {
               src: 'waitForDataOfReadyPeer',
               input,
-              onDone: { target: 'serving', actions: 'becomeReady' },
+              onDone: { target: 'ready', actions: 'clearSources' },
             },
             { src: 'lookUpMembers', input },
           ],
-          always: { guard: 'hadNoReadyPeerFor10s', ...giveUp },
+          always: { guard: 'hadNoReadyPeerFor10sOnline', ...giveUp },
           on: {
-            lookups: [{ guard: 'haveAllPeersLeft', ...giveUp }, { actions: 'updateSources' }],
+            'members.polled': [
+              { guard: 'hasForgottenAllPeers', ...giveUp },
+              { actions: 'updateSources' },
+            ],
             stop,
           },
         },
-        serving: { on: { stop } },
+        ready: { on: { stop } },
         handingOver: {
           entry: 'announce', // A peer that has forgotten this process would reject its entries.
           exit: 'warnIfUnconfirmed',
@@ -103,10 +106,10 @@ export const gossipServiceMachine = serviceSetup.createMachine({
           always: { guard: 'hasDiskAndNatsIsDown', target: 'stopped' },
           after: { handoverTimeout: 'stopped' },
           on: {
-            lookups: [
+            'members.polled': [
               // A peer that seems to be stopped may be about to reconnect.
               { guard: 'hasNoDiskAndPeersMayReconnect', actions: 'requestConfirmations' },
-              { guard: 'haveAllPeersStopped', target: 'stopped' },
+              { guard: 'areAllPeersDisconnected', target: 'stopped' },
               { actions: ['requestConfirmations', 'excuseAbsentPeers'] },
             ],
           },
@@ -130,7 +133,7 @@ export const gossipServiceMachine = serviceSetup.createMachine({
                 ping: [
                   {
                     guard: 'missedTooManyPings',
-                    target: 'draining',
+                    target: 'forcingReconnect',
                     actions: 'allowMoreMissedPings',
                   },
                   { actions: ['countPing', 'resubscribe'] },
@@ -169,7 +172,7 @@ export const gossipServiceMachine = serviceSetup.createMachine({
                     input,
                     onDone: { target: 'open', actions: 'endOutage' },
                     onError: [
-                      { guard: 'isIdTaken', target: '#displaced', actions: 'fail' },
+                      { guard: 'isIdTaken', target: '#idTaken', actions: 'fail' },
                       'denied',
                     ],
                   },
@@ -178,7 +181,7 @@ export const gossipServiceMachine = serviceSetup.createMachine({
             },
             // The client's own reconnect comes first, because it knows how to verify advertised servers.
             // It waits for the socket's buffer to drain, which may never happen.
-            draining: { entry: 'requestReconnect', on: { ping: '#replacingClient' } },
+            forcingReconnect: { entry: 'requestReconnect', on: { ping: '#replacingClient' } },
             reconnecting: { on: { reconnect: '#testingPermissions' } },
           },
         },
@@ -193,7 +196,7 @@ export const gossipServiceMachine = serviceSetup.createMachine({
         },
         // A file of credentials can be missing while it is rotated.
         misconfigured: { after: { retry: 'replacingClient' } },
-        displaced: { id: 'displaced' },
+        idTaken: { id: 'idTaken' },
       },
     },
   },

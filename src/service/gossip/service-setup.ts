@@ -93,21 +93,22 @@ export const serviceSetup = setup({
     hasFixedIdAndOwnData: ({ event }) => 'output' in event && !event.output,
     isStarting: stateIn('#starting'),
     isNatsUp: stateIn('#open'),
-    havePeersReconnected: stateIn('#settled'),
+    isReconnectWaitOver: stateIn('#settled'),
     mayLackDataOfPeers: ({ context }) => context.sources !== undefined,
-    hadNoReadyPeerFor10s: ({ context }) =>
+    hadNoReadyPeerFor10sOnline: ({ context }) =>
       context.isolatedRounds * LOOKUP_INTERVAL_MS > ISOLATION_TIMEOUT_MS,
-    haveAllPeersLeft: ({ context, event }) =>
-      event.type === 'lookups' && event.peers.length === 0 && context.reports!.length > 0,
-    hasNothingToHandOver({ context: { node, membership } }) {
+    hasForgottenAllPeers: ({ context, event }) =>
+      event.type === 'members.polled' && event.peers.length === 0 && context.reports!.length > 0,
+    isEmptyOrAlone({ context: { node, membership } }) {
       const { members, entries } = node!.getStatus();
       return entries === 0 || (members.length === 1 && !membership);
     },
     hasDisk: ({ context }) => context.hasDisk,
     hasDiskAndNatsIsDown: and(['hasDisk', not('isNatsUp')]),
-    hasNoDiskAndPeersMayReconnect: and([not('hasDisk'), not('havePeersReconnected')]),
-    haveAllPeersStopped: ({ event }) =>
-      event.type === 'lookups' && event.peers.every(({ presence }) => presence === 'stopped'),
+    hasNoDiskAndPeersMayReconnect: and([not('hasDisk'), not('isReconnectWaitOver')]),
+    areAllPeersDisconnected: ({ event }) =>
+      event.type === 'members.polled' &&
+      event.peers.every(({ presence }) => presence === 'stopped'),
     hadNoOutage: ({ context }) => !context.hadOutage,
     // A process that is still starting fails instead, because it has nothing to lose.
     isVitalSubjectDenied: and([
@@ -128,7 +129,7 @@ export const serviceSetup = setup({
     recordNode: assign(({ event }) => (event.type === 'node.started' ? { node: event.node } : {})),
     sendSources: emit(({ context }) => listSources(context)),
     updateSources: enqueueActions(({ context, event, enqueue }) => {
-      assertEvent(event, 'lookups');
+      assertEvent(event, 'members.polled');
       const { wire, node, sources, isolatedRounds } = context;
       const hasHope = !wire.isOpen || sources!.isAnyConnected(event, node!.getStatus().unreached);
       enqueue.assign({ isolatedRounds: hasHope ? 0 : isolatedRounds + Number(event.isNewRound) });
@@ -139,25 +140,26 @@ export const serviceSetup = setup({
       enqueue.emit(listSources(context));
       enqueue(() => void sources!.update(wire));
     }),
-    becomeReady: assign({ sources: undefined, reports: undefined }),
+    clearSources: assign({ sources: undefined, reports: undefined }),
     warnAboutMissingData: enqueueActions(({ context: { id, log }, enqueue }) => {
       const text = `${id} has not reached any peer that is ready, so it is ready without having caught up. Its reads may be incomplete.`;
       enqueue(() => log(text, 'warning'));
       enqueue.emit({ type: 'sources.changed', sources: undefined });
     }),
     requestConfirmations: enqueueActions(({ context, event, enqueue }) => {
-      assertEvent(event, 'lookups');
+      assertEvent(event, 'members.polled');
       if (event.isNewRound && context.wire.isOpen) enqueue.emit({ type: 'handover.start' });
     }),
     excuseAbsentPeers: emit(({ context, event }) => {
-      assertEvent(event, 'lookups');
+      assertEvent(event, 'members.polled');
       const absent = event.peers.filter(({ presence }) => presence !== 'running');
       return routeAround(context, absent);
     }),
     warnIfUnconfirmed({ context: { id, node, hasDisk, log }, event }) {
       const { handover = 'unconfirmed' } = node!.progress.current;
       // The confirmation of a peer that has stopped since then doesn't count.
-      if (handover === 'complete' || (handover === 'partial' && event.type !== 'lookups')) return;
+      if (handover === 'complete' || (handover === 'partial' && event.type !== 'members.polled'))
+        return;
       const problem = `No peer has confirmed that it has the entries of ${id}.`;
       if (hasDisk)
         log(`${problem} They stay in the data directory, and replicate when it is used again.`);
