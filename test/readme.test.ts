@@ -27,10 +27,10 @@ describe('README.md', () => {
     ]);
   });
 
-  it('shows the complete node that npm start tests', () => {
+  it('shows the machine that npm start tests', () => {
     const file = / --bin (\S+\.ts) /.exec(scripts.start)?.[1] as string;
     const blocks = parseCodeBlocks(readPage('README.md')).map(({ text }) => text);
-    expect(blocks).toContain(readPage(file).trimEnd());
+    expect(blocks).toContain(/^\}\)\.createMachine\(.*?^\}\);/ms.exec(readPage(file))?.[0]);
   });
 });
 
