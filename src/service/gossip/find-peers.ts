@@ -13,7 +13,7 @@ const BUSY_WAIT_MS = 5000;
 const RETRY_MS = 20;
 
 /**
- * Finds a new node's peers. It has `sources` if it may lack their data.
+ * Finds a new node's peers. It has `sources` if it may be missing their data.
  *
  * @throws UsageError if an open node can't join them, or NATS denies permission to look up a node.
  */
@@ -67,5 +67,5 @@ const mayHavePeer = ({ connection, cluster }: NatsTransport) =>
 
 const arePeersStarting = (reports: readonly NodeReport[]) =>
   reports.some(({ state }) => state === 'readingDisk') ||
-  // These peers are waiting for one that has the data, and that one hasn't responded.
+  // These peers are waiting for a peer that has the data, and that peer hasn't responded.
   (reports.length > 0 && reports.every(({ gossip }) => gossip?.isBehind));

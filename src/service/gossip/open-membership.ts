@@ -55,7 +55,7 @@ export class OpenMembership {
   #hasLeft = false;
   #hasLoggedOtherKind = false;
 
-  /** Starts listening at once, so that no change is missed while the reports are requested. */
+  /** Starts listening immediately, so that no change is missed while the reports are requested. */
   constructor(wire: NatsTransport, options: MembershipOptions) {
     this.#wire = wire;
     this.subject = `maelstate.${wire.cluster}.all.members`;

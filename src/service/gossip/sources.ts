@@ -42,7 +42,7 @@ export class Sources {
 
   #record(report: NodeReport): void {
     const { node: peer, state, gossip } = report;
-    if (state === 'ending') return; // It no longer says whether it was behind.
+    if (state === 'ending') return; // It no longer reports whether it was behind.
     const entries = gossip?.entries ?? 0;
     if (this.#isSource(report) && entries >= this.#leastEntries) {
       // A peer that has restarted can have fewer entries than before.

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 /** The fraction of the time that all watchers of a service together may spend on reading. */
 const MAX_BUSY_FRACTION = 0.1;
 
-/** The longest rest, which is the default broadcast interval of a hub that isn't eager. */
+/** The longest rest, which is the default round interval of a hub that isn't eager. */
 const MAX_REST_MS = 300;
 
 /** The unused time that a watcher can save up, so that one slow read doesn't cause a rest. */

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { UsageError } from '../../node/wire/usage-error.ts';
 
-/** Only bounds the life of a request to which nobody responds. No result depends on it. */
+/** Only bounds the life of a request that gets no response. No result depends on it. */
 const ABANDON_MS = 60_000;
 
 /**
@@ -33,7 +33,7 @@ export async function probeSubject(
 
 /**
  * Resolves when the server has processed all earlier commands, and this process has seen their errors.
- * Unlike a timeout, this proves that no such error is on its way, however slow the link or the process is.
+ * Unlike a timeout, this proves that no such error is in flight, however slow the link or the process is.
  */
 export async function waitForServer(connection: NatsConnection): Promise<void> {
   await connection.flush();

@@ -121,7 +121,7 @@ describe('the pace of watchers', () => {
     return rests;
   }
 
-  it('never delays a cheap watcher, even beside an expensive one', () => {
+  it('never delays a cheap watcher, even next to an expensive one', () => {
     expect(Math.max(...listRests(0.05, 2))).toBe(0);
   });
 

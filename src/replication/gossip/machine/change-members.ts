@@ -7,8 +7,8 @@ import { probe, replaceRoutes } from './update-routes.ts';
 /**
  * Replaces the member list, and routes around the lost members, even during the startup grace period.
  *
- * The list only selects routes. The log and this node's origin table keep the origins of departed
- * members, because their entries still count, and peers have copies of the table's numbers.
+ * The list selects routes and accepted senders. The log and the origin table keep the origins of
+ * departed members, because their entries still count, and peers have copies of the table's numbers.
  */
 export function changeMembers(
   context: GossipContext,

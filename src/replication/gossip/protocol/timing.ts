@@ -7,7 +7,7 @@ export const STARTUP_GRACE_MS = 5000;
 /** Upper bound on the assumed one-way message latency, which is otherwise a sixth of the budget. */
 const MAX_LATENCY_MS = 120;
 
-/** The default staleness budget. A higher one asks for fewer messages. */
+/** The default staleness budget. A higher budget means fewer messages. */
 export const DEFAULT_BUDGET_MS = 600;
 
 /** How long an eager node rests for each of its peers. A hub then sends at most 500 messages per second. */

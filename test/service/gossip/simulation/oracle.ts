@@ -1,5 +1,5 @@
 /*
- * The oracle of the generated test. It knows what the scenario did, and what each process has said in
+ * The oracle of the generated test. It knows what the scenario did, and what each process has reported in
  * its replies, `/ready`, `/status`, and log. Its rules come from docs/reference/service-limits.md.
  *
  * A _fact_ is `uN`, the creation of that key, or `dN`, its deletion. A deletion also writes the key
@@ -8,7 +8,7 @@
 
 export type Facts = Set<string>;
 
-/** What the oracle knows about one process. */
+/** The known facts about one process. */
 export interface Observed {
   name: string;
   facts: Facts;
@@ -40,7 +40,7 @@ export class Oracle {
     return facts;
   }
 
-  /** @param facts Those of its data directory, which it adds to from now on. */
+  /** @param facts The facts of its data directory, which it adds to from now on. */
   recordStart(name: string, facts: Facts = new Set()): Observed {
     const others = [...this.#running].map((other) => other.owed ?? other.facts);
     const observed = { name, facts, owed: others.reduce(intersect, new Set(others[0])) };
@@ -53,7 +53,7 @@ export class Oracle {
     this.#required.add(fact);
   }
 
-  /** @param known The reader's facts when the read began. */
+  /** @param known The reader's facts when the read started. */
   recordRead(reader: Observed, known: readonly string[], keys: readonly string[]): void {
     const present = new Set(keys.filter((key) => /^[ud]\d/.test(key)));
     const deleted = keys.filter((key) => key[0] === 'd').map((key) => `u${key.slice(1)}`);

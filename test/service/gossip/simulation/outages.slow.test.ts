@@ -106,7 +106,7 @@ describe.each(['open', 'fixed'])('a gossip cluster with %s membership', (members
     expect(first.grep(/No peer has confirmed/)).toHaveLength(1);
   });
 
-  test('replaces a dead connection whose buffer never drains, again and again', async () => {
+  test('replaces a dead connection whose buffer never drains, repeatedly', async () => {
     const [first, second] = await startCluster(2);
     for (const key of ['a', 'b', 'c']) {
       world.nats.freeze(first);

@@ -67,7 +67,7 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
     expect(await whenReady(start())).toEqual(COMPLETE);
   });
 
-  test('finds its peer after a long pause of its own', async () => {
+  test('finds its peer after it was paused for a long time', async () => {
     const process = start({ latencyMs: 10 });
     await world.waitUntil(() => world.nats.countSubscriptions(process) > 0);
     process.pause();

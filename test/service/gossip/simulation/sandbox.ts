@@ -9,7 +9,7 @@ import { CURRENT_RELEASE } from '../../../support/releases.ts';
  * built-in modules through which it could reach a real clock or network.
  */
 
-/** What a process provides in place of Node.js. Members that it doesn't list stay real. */
+/** The functions that a process provides in place of Node.js. Members that it doesn't list stay real. */
 export interface Platform {
   globals: Record<string, any>;
   modules: Record<string, Record<string, any>>;
@@ -129,7 +129,7 @@ export class Build {
   }
 }
 
-/** Returns a copy of an object whose functions call those of the object that is current at the time. */
+/** Returns a copy of an object whose functions delegate to the object that is current at the time. */
 function forward(getCurrent: () => Record<string, any>): Record<string, unknown> {
   const entries = Object.entries(getCurrent()).map(([name, value]) => {
     const isCallable = typeof value === 'function' && !/^[A-Z]/.test(name);

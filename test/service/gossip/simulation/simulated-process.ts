@@ -131,7 +131,7 @@ export class SimulatedProcess implements Host {
     this.#world.nats.disconnect(this);
   }
 
-  /** Closes the connections of this process, and refuses new ones until `isCut` is reset. */
+  /** Closes the connections of this process, and rejects new ones until `isCut` is reset. */
   cut(): void {
     this.isCut = true;
     this.#world.nats.disconnect(this);
