@@ -17,6 +17,7 @@ const OPERATIONS = 2000;
 const STREAM = { writes: 100, intervalMs: 20 };
 /** Longer than the default staleness, so that no earlier write is still being replicated. */
 const PAUSE_MS = 1000;
+const SINGLE = { writes: 15, intervalMs: PAUSE_MS };
 const CONTROL = 'NATS KV';
 
 const folder = mkdtempSync(join(tmpdir(), 'shared-state-'));
@@ -73,10 +74,12 @@ async function measureLatency(operate) {
     await operate(`key${index % KEY_COUNT}`);
     times.push(performance.now() - startedAt);
   }
-  return median(times);
+  return times;
 }
 
-/** Returns the median time until the watcher sees each of some writes. */
+const getP99 = (times) => times.toSorted((a, b) => a - b)[Math.ceil(0.99 * times.length) - 1];
+
+/** Returns the time until the watcher sees each of some writes. */
 async function measureDelay(cluster, { writes, intervalMs }) {
   const waits = [];
   for (let index = 0; index < writes; index++) {
@@ -85,14 +88,14 @@ async function measureDelay(cluster, { writes, intervalMs }) {
   }
   const times = [];
   for (const wait of waits) times.push(await wait());
-  return median(times);
+  return times;
 }
 
 async function measure(cluster) {
   const write = await measureLatency((key) => cluster.put(key, VALUE));
   await delay(PAUSE_MS);
   const read = await measureLatency(cluster.get);
-  const single = await measureDelay(cluster, { writes: 1, intervalMs: PAUSE_MS });
+  const single = await measureDelay(cluster, SINGLE);
   return { read, write, single, stream: await measureDelay(cluster, STREAM) };
 }
 
@@ -120,7 +123,6 @@ const setups = {
   [CONTROL]: { isKv: true },
   gossip: {},
   'gossip, data directory': { dataDir: join(folder, 'gossip') },
-  'gossip, staleness 60': { staleness: 60 },
 };
 const titles = {
   read: 'read',
@@ -139,14 +141,16 @@ try {
   const measurements = clusters.map(([name, cluster]) => [name, () => measure(cluster)]);
   const results = await alternate(Object.fromEntries(measurements), ROUNDS);
   for (const [figure, title] of Object.entries(titles)) {
-    const getTimes = (name) => results[name].map((round) => round[figure]);
+    const getSamples = (name) => results[name].map((round) => round[figure]);
+    const getTimes = (name) => getSamples(name).map(median);
     process.stdout.write(`\n${title}, median of ${ROUNDS} rounds\n`);
     printTable([
-      ['', 'time', `ratio to ${CONTROL}`],
+      ['', 'time', `ratio to ${CONTROL}`, 'p99 of all rounds'],
       ...clusters.map(([name]) => [
         name,
         `${median(getTimes(name)).toFixed(3)} ms`,
         name === CONTROL ? '' : formatRatio(getTimes(name), getTimes(CONTROL)),
+        `${getP99(getSamples(name).flat()).toFixed(3)} ms`,
       ]),
     ]);
   }
