@@ -19,12 +19,13 @@ import { probe, sendLeave, updateRoutes } from './update-routes.ts';
  * can run much later if the message waits for the disk.
  */
 
-/** Unpacks and stores a message. Returns it if it can go on to its link now. */
+/** Unpacks and stores a message. Calls `forward` if it can go on to its link now. */
 export function storeIncoming(
   context: GossipContext,
   event: GossipEvent,
   enqueue: Enqueue,
-): Incoming | undefined {
+  forward: (message: Incoming) => void,
+): void {
   const table = getTableToRead(context, event);
   const message = unpack(event, table);
   checkPeerClocks(context, message, enqueue);
@@ -37,10 +38,10 @@ export function storeIncoming(
     forgetReplacedVersion(context, message),
     extendHandover(context, message.body, stored.changes.latestLog ?? context.latestLog),
   );
+  const forwardIfStored = () => void (stored.outcome === 'stored' && forward(message));
   // An acknowledgment changes nothing, and copying the context would take much of its time.
-  if (Object.keys(changes).length > 0)
-    applyUpdate(context, { changes, emitted: stored.emitted }, enqueue);
-  return stored.outcome === 'stored' ? message : undefined;
+  if (Object.keys(changes).length === 0) return forwardIfStored();
+  applyUpdate(context, { changes, emitted: stored.emitted }, enqueue, forwardIfStored);
 }
 
 /** Passes a message to its link, and starts or stops links if the message changes the routes. */
