@@ -7,7 +7,7 @@ import { runs } from '../../../support/runs.ts';
 const TTL_MS = 100_000;
 
 /** Some keys are prefixes of others, as text or as JSON. The rest make the tree deeper than a leaf. */
-const KEYS = ['a', 'a"', 'a,', 'a","n0', 'ab', '', '1', '["a"', '\\', 'é'];
+const KEYS = ['a', 'a"', 'a,', 'a","n0', 'ab', '', '1', '["a"', '\\', 'é', 'constructor'];
 const FILLER = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`a${index}`, 1]));
 
 const define = (value = counterMap({ ttlMs: TTL_MS })) =>
@@ -61,7 +61,7 @@ const matchesSums = (node: ReturnType<typeof define>) =>
       if (settlesMs === 0) continue;
       cluster.getDelays = () => [10];
       cluster.run(settlesMs);
-      const all: Record<string, number> = {};
+      const all: Record<string, number> = Object.create(null);
       for (const { key, sum, at } of sums)
         if (cluster.time < at + TTL_MS) all[key] = (all[key] ?? 0) + sum;
       for (const reader of [0, 1, 2]) {
