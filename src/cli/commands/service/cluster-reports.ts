@@ -30,6 +30,6 @@ export async function fetchClusterReports(wire: NatsTransport, url: string): Pro
   const reports = await listReports(wire, REPORT_TIMEOUT_MS, REPORT_TIMEOUT_MS / 2);
   if (reports.length > 0) return reports;
   throw createUnavailableError(
-    `No node of cluster "${wire.cluster}" is connected to NATS at ${url}`,
+    `No node of cluster "${wire.cluster}" is connected to NATS at ${url}, or NATS denies access to that cluster. In a group, each service's cluster is named CLUSTER-KEY.`,
   );
 }
