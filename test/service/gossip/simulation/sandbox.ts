@@ -57,7 +57,7 @@ interface Instance {
 export class Build {
   readonly #directory: string;
   readonly #load: Function;
-  /** The copies of dead processes. Giving one a new platform is much faster than loading another. */
+  /** The copies of processes that stopped gracefully. Giving one a new platform is much faster than loading another. */
   readonly #unused: Instance[] = [];
 
   /** @param edits Replacements in the bundled code. */

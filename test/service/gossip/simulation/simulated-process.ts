@@ -122,6 +122,8 @@ export class SimulatedProcess implements Host {
   /** Closes the service, and then exits. */
   async stop(): Promise<void> {
     await this.service.close();
+    // After a kill, the copy still counts the dead node's share of the memory.
+    if (this.isAlive) this.#world.build.release(this.#instance);
     this.#exit();
   }
 
@@ -157,7 +159,6 @@ export class SimulatedProcess implements Host {
     this.isAlive = false;
     for (const writePart of this.#tornWrites) writePart();
     for (const file of this.#openFiles) fs.closeSync(file);
-    this.#world.build.release(this.#instance);
   }
 
   #get(path: string): Promise<Response> {
