@@ -17,7 +17,7 @@ const RETRY_MS = 20;
  *
  * @throws UsageError if an open node can't join them, or NATS denies permission to look up a node.
  */
-export async function findPeers({ id, wire, membership }: ServiceInput, signal: AbortSignal) {
+export async function findPeers({ id, wire, membership, log }: ServiceInput, signal: AbortSignal) {
   const { reports, isSilent, isBusy } = await readPeerReports(wire, signal);
   const isObserved = await hasSubscriber(wire.connection, getClaimSubject(wire.getSubject(id)));
   signal.throwIfAborted();
@@ -27,10 +27,12 @@ export async function findPeers({ id, wire, membership }: ServiceInput, signal: 
     gossip?.members.includes(id) && (gossip.entries > 0 || gossip.isBehind);
   const hasPeer = membership ? membership.nodeIds.length > 1 : reports.some(hasEntries);
   const hasMissedPeer = isSilent ? !isObserved : isBusy;
-  return {
-    reports,
-    sources: hasPeer || hasMissedPeer ? new Sources(id, reports, isObserved) : undefined,
-  };
+  if (hasPeer || hasMissedPeer) return { reports, sources: new Sources(id, reports, isObserved) };
+  if (isSilent) {
+    const text = `${id} got no status from a subscriber to the subjects of cluster "${wire.cluster}", so it starts as the first process. If that subscriber is a busy peer and not a monitoring tool, reads may be incomplete.`;
+    log(text, 'warning');
+  }
+  return { reports, sources: undefined };
 }
 
 /**

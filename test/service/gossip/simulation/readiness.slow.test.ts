@@ -122,3 +122,16 @@ test('a new process warns if it forgets its only source', async () => {
   source.pause();
   expect(await whenReady(process)).toEqual(GAVE_UP);
 });
+
+test("a new process warns if it can't tell a silent peer from a subscriber to its own subjects", async () => {
+  const source = await world.join({ serve: { id: 'n0', nodes: IDS } });
+  await source.put({ key: 1 });
+  const options = { serve: { id: 'n1', nodes: IDS } };
+  const crashed = await world.join(options);
+  world.nats.freeze(crashed); // NATS keeps the subscriptions of a host that has lost power.
+  crashed.kill();
+  source.pause();
+  const process = await world.join(options);
+  expect([await process.isReady(), await process.readKeys()]).toEqual([true, []]);
+  expect(process.grep(/reads may be incomplete/)).toHaveLength(1);
+});
