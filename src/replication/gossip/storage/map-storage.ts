@@ -69,15 +69,14 @@ const requestCompaction = (log: MapLog) =>
 
 /** Appends entries to a map. If that ends a generation, a snapshot replaces the older entries. */
 export function appendToMap(
-  storage: MapStorage & { expectedLogBytes?: number },
+  storage: MapStorage & { logBytes?: number },
   ranges: readonly EntryRange[],
   request?: RequestEvent,
   reply?: object,
 ): Update<MapStorage> {
   const merged = atCurrentTime(storage, storage.latestLog).merge(ranges);
   const advanced = advance(storage, merged);
-  const isFull = (storage.expectedLogBytes ?? 0) >= advanced.limit;
-  const { log, generations } = dropOldEntries(merged, advanced, isFull);
+  const { log, generations } = dropOldEntries(merged, advanced, storage.logBytes);
   const { changes, emitted } = writeRanges(storage, log, ranges, request, reply);
   if (storage.hasDisk && (log !== merged || storage.owesSnapshot))
     emitted.push(requestCompaction(log));

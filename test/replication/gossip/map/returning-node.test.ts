@@ -58,6 +58,36 @@ it('a full map that has kept its history gets room again as soon as it deletes v
   expect(write(0, 1, withPrefix('new'))).toBe(1);
 });
 
+/** Writes one of `count` batches of small values. Each batch weighs 2.5% of the limit. */
+const inBatches = (count: number) => (index: number) =>
+  Object.fromEntries(Array.from({ length: 50 }, (_, key) => [`${index % count}/${key}`, index]));
+
+it('a full map of often refreshed small values gets room on every node after a deletion', () => {
+  const { cluster, write } = startCluster();
+  write(0, 10, withPrefix('k'));
+  expect(write(0, 200, inBatches(26))).toBeLessThan(200);
+  const largeKeys = Array.from({ length: 10 }, (_, index) => `k${index}`);
+  cluster.put(0, {}, largeKeys);
+  cluster.run(2000);
+  expect([0, 1, 2].map((node) => write(node, 1, () => ({ [node]: 1 })))).toEqual([1, 1, 1]);
+});
+
+it('a large map that only seemed full while it was catching up accepts new keys afterward', () => {
+  const { cluster, write, getPercent } = startCluster();
+  write(0, 70, inBatches(26));
+  cluster.run(2000);
+  cluster.stop(2);
+  write(0, 100, () => ({ small: 1 }));
+  cluster.getDelays = (_, to, body) => (to === 2 && (body.news ?? body.values) ? [] : [10]);
+  cluster.start(2);
+  cluster.run(30_000);
+  write(2, 1, () => ({ small: 2 }));
+  expect(getPercent(2)).toBeGreaterThan(100);
+  cluster.getDelays = () => [10];
+  cluster.run(60_000);
+  expect(write(2, 1, withPrefix('new'))).toBe(1);
+});
+
 it.each([
   ['was stopped', 1],
   ['was stopped', 20],
