@@ -72,6 +72,18 @@ it('a large map next to small ones has the whole limit, even if they are busy', 
   expect(await fill([await start()])).toBe(100);
 });
 
+it('a map that has had overwrites holds as much next to many idle services as alone', async () => {
+  const counts: number[] = [];
+  for (const idleCount of [0, 15]) {
+    for (let count = 0; count < idleCount; count++) await start();
+    const map = await start();
+    for (let count = 0; count < 22; count++) await map.put({ change: { busy: PERCENT_TEXT } });
+    counts.push(await fill([map]));
+    await map.close();
+  }
+  expect(counts[1]).toBe(counts[0]);
+});
+
 it('a closed service returns its room, and a counter needs none', async () => {
   const [first, second] = [await start(), await start()];
   const answer = { add: () => ({ change: 1, reply: {} }) };

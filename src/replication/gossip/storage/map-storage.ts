@@ -27,7 +27,7 @@ export interface MapFields {
   expiryClock?: () => number;
 }
 
-export type MapStorage = LogStorage<MapLog> & MapFields & Pick<NodeInput, 'memory'>;
+export type MapStorage = LogStorage<MapLog> & MapFields;
 type AnyStorage = LogStorage & Partial<MapFields>;
 
 /** Returns whether the log is a map that drops old entries. */
@@ -61,9 +61,6 @@ export function restoreMap<L extends MapLog>(input: NodeInput, emptyLog: L) {
   return { log, generations, owesSnapshot: log.dropped !== initialLog.dropped, ...expiry };
 }
 
-const advance = ({ generations, memory }: MapStorage, log: MapLog) =>
-  advanceGenerations(log, generations, memory?.().sharerCount);
-
 const requestCompaction = (log: MapLog) =>
   ({ type: 'disk.snapshot', snapshot: toSnapshot(log), isSummary: true }) as const;
 
@@ -75,7 +72,7 @@ export function appendToMap(
   reply?: object,
 ): Update<MapStorage> {
   const merged = atCurrentTime(storage, storage.latestLog).merge(ranges);
-  const advanced = advance(storage, merged);
+  const advanced = advanceGenerations(merged, storage.generations);
   const { log, generations } = dropOldEntries(merged, advanced, storage.logBytes);
   const { changes, emitted } = writeRanges(storage, log, ranges, request, reply);
   if (storage.hasDisk && (log !== merged || storage.owesSnapshot))
@@ -96,7 +93,7 @@ export function forgetExpiredKeys(storage: MapStorage, sent: ReplicatedLog): Upd
   const advanced =
     values.keyCount === 0
       ? endGenerations(after, storage.generations, sent.version())
-      : advance(storage, after);
+      : advanceGenerations(after, storage.generations);
   const { log, generations } = dropOldEntries(after, advanced);
   const { changes, emitted } = writeRanges(storage, log, []);
   const needsSnapshot = storage.hasDisk && (log !== after || storage.owesSnapshot);

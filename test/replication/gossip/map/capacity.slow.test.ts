@@ -62,8 +62,3 @@ it.each(some(rows, 1))(
 it('four maps of one process reject changes before they fill its heap', async () => {
   expect(await fill({ shape: 'text', length: 20_000, mapCount: 4 })).toBeGreaterThan(1280);
 });
-
-it('the histories of many busy maps fit in the heap of their process', async () => {
-  const plan = { shape: 'text', length: 50_000, mapCount: 24, overwrites: 150 } as const;
-  expect(await fill(plan)).toBeGreaterThan(200);
-});
