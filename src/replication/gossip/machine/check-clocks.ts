@@ -3,16 +3,14 @@ import { usesClock } from '../crdts/replicated-values.ts';
 import type { Incoming } from '../protocol/messages.ts';
 import type { Enqueue, GossipContext } from './context.ts';
 
-/** The two clocks aren't read at the same instant, so a smaller difference can be a pause. */
-const MIN_ERROR_MS = 100;
-
 const ADVICE = 'Synchronize the clocks of all nodes, and keep ttlMs far above their difference.';
 
+/** Returns the lifetime in whole milliseconds, which is the resolution of the system clock. */
 function getMaxErrorMs({ log }: GossipContext): number {
-  return Math.max(MIN_ERROR_MS, (usesClock(log) && log.values.ttlMs) || Infinity);
+  return Math.ceil((usesClock(log) && log.values.ttlMs) || Infinity);
 }
 
-const formatSeconds = (ms: number) => `${Math.round(Math.abs(ms) / 100) / 10} s`;
+const formatSeconds = (ms: number) => `${Math.round(Math.abs(ms)) / 1000} s`;
 
 /** Warns if the system clock of an expiring map has jumped by more than a lifetime. */
 export function checkOwnClock(context: GossipContext, enqueue: Enqueue): void {

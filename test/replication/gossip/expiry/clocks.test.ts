@@ -54,3 +54,10 @@ it.each<[string, (cluster: MapCluster) => unknown]>([
     expect.stringContaining('jumped back by 60 s'),
   ]);
 });
+
+it('a node warns about a jump of more than a lifetime, however short that is', () => {
+  const cluster = new MapCluster(lastWriterWins({ ttlMs: 30 }), { nodeCount: 1 }).startAll();
+  cluster.hosts[0]!.skewMs = 80;
+  cluster.put(0, { a: 1 });
+  expect(cluster.hosts[0]!.logs).toEqual([expect.stringContaining('jumped ahead by 0.08 s')]);
+});
