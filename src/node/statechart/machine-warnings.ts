@@ -19,30 +19,43 @@ const MISSING: Record<ImplementationKind, { noun: string; consequence: string }>
   actors: { noun: 'Actor', consequence: 'it cannot start' },
 };
 
-const warningsByMachine = new WeakMap<AnyStateMachine, readonly string[]>();
+type Contents = { states: AnyStateNode[]; parts: MachinePart[] };
+
+const CHECKS = [
+  findMissingNames,
+  findUndefinedActions,
+  findUnknownKeys,
+  findOneShotTimers,
+  findAsyncCallbacks,
+];
+
+const warningsByRoot = new WeakMap<AnyStateMachine, readonly string[]>();
+/** The roots of simulated nodes are separate machines, but they can have the same children. */
+const analyses = new WeakMap<AnyStateMachine, { parts: MachinePart[]; results: string[][] }>();
 
 /** Describes the mistakes that XState accepts when it creates a machine or its child machines. */
 export function getMachineWarnings(root: AnyStateMachine): readonly string[] {
-  let warnings = warningsByMachine.get(root);
+  let warnings = warningsByRoot.get(root);
   if (!warnings) {
-    const machines = listMachines(root);
-    const checks = [
-      findMissingNames,
-      findUndefinedActions,
-      findUnknownKeys,
-      findOneShotTimers,
-      findAsyncCallbacks,
-    ];
-    warnings = [...new Set(checks.flatMap((check) => machines.flatMap(check)))];
-    warningsByMachine.set(root, warnings);
+    const all = listMachines(root, undefined, (machine) => analyze(machine).parts).map(analyze);
+    warnings = [...new Set(CHECKS.flatMap((_, i) => all.flatMap(({ results }) => results[i]!)))];
+    warningsByRoot.set(root, warnings);
   }
   return warnings;
 }
 
+function analyze(machine: AnyStateMachine) {
+  if (!analyses.has(machine)) {
+    const contents = { states: listStates(machine.root), parts: listParts(machine) };
+    analyses.set(machine, { ...contents, results: CHECKS.map((check) => check(contents)) });
+  }
+  return analyses.get(machine)!;
+}
+
 /** Returns one warning for each name, with the first state that uses the name. */
-function findMissingNames(machine: AnyStateMachine): string[] {
+function findMissingNames({ parts }: Contents): string[] {
   const warnings = new Map<string, string>();
-  for (const { kind, name, implementation, state } of listParts(machine)) {
+  for (const { kind, name, implementation, state } of parts) {
     if (implementation !== undefined || warnings.has(`${kind} ${name}`)) continue;
     const { noun, consequence } = MISSING[kind];
     warnings.set(
@@ -53,8 +66,8 @@ function findMissingNames(machine: AnyStateMachine): string[] {
   return [...warnings.values()];
 }
 
-function findUndefinedActions({ root }: AnyStateMachine): string[] {
-  return listStates(root)
+function findUndefinedActions({ states }: Contents): string[] {
+  return states
     .filter((state) => listActions(state).includes(undefined))
     .map(
       (state) =>
@@ -62,9 +75,9 @@ function findUndefinedActions({ root }: AnyStateMachine): string[] {
     );
 }
 
-function findUnknownKeys({ root }: AnyStateMachine): string[] {
+function findUnknownKeys({ states }: Contents): string[] {
   const places = { state: '', transition: 'a transition of ', invocation: 'an invocation of ' };
-  return listStates(root).flatMap((state) =>
+  return states.flatMap((state) =>
     listUnknownKeys(state).map(({ owner, key, replacement }) => {
       const advice = replacement
         ? `Rename "${key}" to "${replacement}"`
@@ -78,14 +91,14 @@ function findUnknownKeys({ root }: AnyStateMachine): string[] {
  * Finds `after` transitions that seem to repeat, but don't restart their timer. That takes both a
  * target and `reenter`. XState 4 needed only the target.
  */
-function findOneShotTimers({ root }: AnyStateMachine): string[] {
+function findOneShotTimers({ states }: Contents): string[] {
   const hasOneShotTimer = (state: AnyStateNode) =>
     state.after.some(({ target, reenter, delay }) => {
       const configs: unknown[] = [state.config.after?.[String(delay)]].flat();
       if (configs.some((config) => Object(config).reenter === false)) return false; // Intended.
       return reenter ? !target : target?.includes(state);
     });
-  return listStates(root)
+  return states
     .filter(hasOneShotTimer)
     .map(
       (state) =>
@@ -93,8 +106,8 @@ function findOneShotTimers({ root }: AnyStateMachine): string[] {
     );
 }
 
-function findAsyncCallbacks(machine: AnyStateMachine): string[] {
-  return listParts(machine).flatMap((part) =>
+function findAsyncCallbacks({ parts }: Contents): string[] {
+  return parts.flatMap((part) =>
     Object.entries(getSynchronousCallbacks(part))
       .filter(([, callbacks]) => callbacks.some(isAsyncFunction))
       .map(

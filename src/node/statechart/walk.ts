@@ -105,13 +105,14 @@ function listArguments(kind: ImplementationKind, code: unknown): [Implementation
 export function listMachines(
   root: AnyStateMachine,
   shouldFollow = (_part: MachinePart) => true,
+  getParts = listParts,
 ): AnyStateMachine[] {
   const found = new Set<AnyStateMachine>();
   const visit = (logic: unknown) => {
     if (!isStateMachine(logic) || found.has(logic)) return;
     found.add(logic);
     Object.values(logic.implementations.actors).forEach(visit);
-    for (const { implementation } of listParts(logic).filter(shouldFollow)) visit(implementation);
+    for (const { implementation } of getParts(logic).filter(shouldFollow)) visit(implementation);
   };
   visit(root);
   return [...found];
