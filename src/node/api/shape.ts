@@ -69,10 +69,10 @@ type ValidationResult = object | string;
 export type BodyValidator = (body: object) => ValidationResult;
 
 /**
- * The number of validations after which a schema is compiled. Compiling costs about as much as 100
- * interpreted validations, so doing it up front would delay the reply to `init`.
+ * The number of validations after which a schema is compiled. Doing it up front would delay the reply
+ * to `init`, and waiting longer makes V8 spend time on optimizing the interpreter.
  */
-const COMPILE_THRESHOLD = 100;
+const COMPILE_THRESHOLD = 10;
 
 const INVALID_BODY_MESSAGE = 'the body is invalid';
 
