@@ -7,6 +7,7 @@ import { replyOf } from '../../../node/wire/schemas.ts';
 import { AnyInteger } from '../../history/any-integer.ts';
 import { describeSchemaViolation } from '../../history/schema-error.ts';
 import type { Finding } from '../../checkers/finding.ts';
+import { omitMsgId } from './network.ts';
 import { createNodeViolation } from './protocol-warnings.ts';
 
 /**
@@ -65,8 +66,7 @@ export function createReplyValidator(replies: Record<string, TSchema>): ReplyVal
 
 /** Removes a `msg_id` beyond ±2^53. It is valid, but reply schemas declare `msg_id` as a number. */
 function omitLargeMsgId(reply: Body): Body {
-  const { msg_id: msgId, ...rest } = reply;
-  return isLargeInteger(msgId) ? rest : reply;
+  return isLargeInteger(reply.msg_id) ? omitMsgId(reply) : reply;
 }
 
 /** The subset of JSON Schema that message schemas use. */
