@@ -48,5 +48,8 @@ export function listOf(schema: TSchema) {
   return Type.Union([Type.Array(schema), Type.Null()]);
 }
 
+/** Accepts the same values as `listOf(Type.Unknown())`, whose validator would visit every item. */
+export const anyListSchema = Type.Union([Type.Unsafe({ type: 'array' }), Type.Null()]);
+
 /** The schema of the value of an operation that takes no argument. */
 export const noArgumentSchema = Type.Null();
