@@ -81,6 +81,7 @@ export class SetChecker implements Checker {
   readonly #addOperation: string;
   /** Every value that was added, by key. */
   readonly #elements = new Map<unknown, Element>();
+  readonly #inOrder: Element[] = [];
   readonly #repeated: UnexpectedValues = new Map();
   readonly #neverAdded: UnexpectedValues = new Map();
   readonly #finalReads = new FinalReadTracker();
@@ -99,7 +100,9 @@ export class SetChecker implements Checker {
     this.#finalReads.begin(operation);
     if (f === this.#addOperation) {
       const key = jsonKey(asked);
-      if (!this.#elements.has(key)) this.#elements.set(key, createElement(asked));
+      if (this.#elements.has(key)) return;
+      this.#inOrder.push(createElement(asked));
+      this.#elements.set(key, this.#inOrder.at(-1)!);
     } else if (isFinal) {
       this.#firstFinalReadIndex = Math.min(this.#firstFinalReadIndex, invoked.index);
     }
@@ -116,7 +119,7 @@ export class SetChecker implements Checker {
   }
 
   conclude(nodes = unnamedNodes): CheckResult {
-    const classes = classifyElements([...this.#elements.values()]);
+    const classes = classifyElements(this.#inOrder);
     const { stable, partiallyReplicated, lost } = classes;
     const latencies =
       stable.length > 0 ? computeQuantiles(stable.map(getStableLatency)) : undefined;
@@ -154,7 +157,7 @@ export class SetChecker implements Checker {
    * only hide that.
    */
   listLaggingProcesses(): number[] {
-    const { partiallyReplicated, lost } = classifyElements([...this.#elements.values()]);
+    const { partiallyReplicated, lost } = classifyElements(this.#inOrder);
     if (lost.length > 0) return [];
     const counts = new Map<number, number>();
     for (const { missingFrom } of partiallyReplicated)
@@ -237,31 +240,37 @@ export class SetChecker implements Checker {
   ) {
     const read = ++this.#readCount;
     const neverAdded = new Set<unknown>();
+    const ended = toEventPosition(completion as EventPosition);
+    let absentCount = this.#inOrder.length;
     for (const value of values) {
       const key = jsonKey(value);
       const element = this.#elements.get(key);
-      const isRepeated = element ? element.lastRead === read : neverAdded.has(key);
-      if (isRepeated) recordUnexpected(this.#repeated, key, value, process);
-      else if (!element) recordUnexpected(this.#neverAdded, key, value, process);
-      if (element) element.lastRead = read;
-      else neverAdded.add(key);
-    }
-    const ended = toEventPosition(completion as EventPosition);
-    for (const element of this.#elements.values()) {
-      if (element.lastRead === read) {
+      if (element ? element.lastRead === read : neverAdded.has(key)) {
+        recordUnexpected(this.#repeated, key, value, process);
+      } else if (element) {
+        element.lastRead = read;
         element.known ??= ended;
         element.lastPresent = pickLater(element.lastPresent, invoked);
+        absentCount--;
       } else {
-        element.lastAbsent = pickLater(element.lastAbsent, invoked);
-        const isKnown = element.known && element.known.index < this.#firstFinalReadIndex;
-        if (isFinal && isKnown) element.missingFrom.push(process);
-        if (isFinal) element.isAbsentFromFinalRead = true;
+        recordUnexpected(this.#neverAdded, key, value, process);
+        neverAdded.add(key);
       }
+    }
+    // Most reads omit only the newest values.
+    for (let index = this.#inOrder.length - 1; absentCount > 0; index--) {
+      const element = this.#inOrder[index]!;
+      if (element.lastRead === read) continue;
+      absentCount--;
+      element.lastAbsent = pickLater(element.lastAbsent, invoked);
+      const isKnown = element.known && element.known.index < this.#firstFinalReadIndex;
+      if (isFinal && isKnown) element.missingFrom.push(process);
+      if (isFinal) element.isAbsentFromFinalRead = true;
     }
   }
 }
 
-/** Every read visits every element, so all properties are set here to give them one shape in V8. */
+/** Reads visit most elements, so all properties are set here to give them one shape in V8. */
 function createElement(value: unknown): Element {
   return {
     value,
