@@ -56,7 +56,7 @@ export class Holding {
     if (!arrival) {
       arrival = { field, life, messageId, firstAt: time, lastAt: time, isAfterInit: false };
       // Most values arrive once, and `push` would reserve space for 16 more arrivals.
-      this.arrivals = this.arrivals.concat(arrival);
+      this.arrivals = this.arrivals.length === 0 ? [arrival] : this.arrivals.concat(arrival);
     }
     arrival.lastAt = time;
     arrival.isAfterInit = life.isInitialized;

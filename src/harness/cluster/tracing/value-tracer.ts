@@ -207,14 +207,15 @@ export class ValueTracer {
     const node = this.#nodes.get(id);
     const holding = (node && this.#getHolding(node, key)) ?? new Holding();
     const { arrivals, lastSeen, seenIn, wasForwarded } = holding;
-    // A node that received a value, but left it out of its next read and never showed it, ignored it.
-    const deliveries = arrivals.filter(
-      ({ field, life, firstAt, wasDropped }) =>
-        this.isProven(field) &&
-        !wasDropped &&
-        (seenIn !== undefined || wasForwarded || firstAt >= life.readUntil),
-    );
-    const first = deliveries[0];
+    let first: Arrival | undefined;
+    let last: Arrival | undefined;
+    for (const arrival of arrivals) {
+      // A node that received a value, but left it out of its next read and never showed it, ignored it.
+      const isIgnored = !seenIn && !wasForwarded && arrival.firstAt < arrival.life.readUntil;
+      if (isIgnored || arrival.wasDropped || !this.isProven(arrival.field)) continue;
+      first ??= arrival;
+      if (arrival.firstAt > lastSeen.time) last = arrival;
+    }
     const firstAt = Math.min(first?.firstAt ?? Infinity, holding.firstSeenAt);
     const isDelivery = first?.firstAt === firstAt;
     // An announcement can precede the delivery, but without a delivery it may have been the value.
@@ -222,13 +223,12 @@ export class ValueTracer {
       time < firstAt &&
       (wasDropped || field.status === 'possible' || (!first && field.status === 'announces'));
     const isKnown = firstAt < Infinity ? isDelivery : this.canProveAbsence;
-    const last = deliveries.findLast((arrival) => arrival.firstAt > lastSeen.time);
     const lastAt = last ? last.firstAt : lastSeen.time;
     const lastLife = last ? last.life : seenIn;
     return {
       firstAt,
       isExact: isKnown && !arrivals.some(mayBeEarlier),
-      messageId: isDelivery ? first.messageId : undefined,
+      messageId: isDelivery ? first?.messageId : undefined,
       lastAt,
       wasForgotten: lastLife !== undefined && lastAt < lastLife.readUntil,
     };
