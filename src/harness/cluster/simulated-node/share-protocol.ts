@@ -1,4 +1,5 @@
 import type { NodeProgram } from '../../../node/api/define-node.ts';
+import type { MessageSpecs } from '../../../node/api/protocol.ts';
 import { serializeState } from './serialize-state.ts';
 
 /**
@@ -7,9 +8,13 @@ import { serializeState } from './serialize-state.ts';
  * variables and classes.
  */
 export function shareProtocol(instance: NodeProgram, { protocol }: NodeProgram): NodeProgram {
+  const [original, own] = [protocol.specs, instance.protocol.specs];
+  // The messages of a shared engine are the same objects in every instance.
+  const omitShared = (specs: MessageSpecs) =>
+    Object.entries(specs).map(([type, spec]) => [type, original[type] !== own[type] && spec]);
   const canShare =
-    !containsFunction(protocol.specs) &&
-    serializeState(protocol.specs) === serializeState(instance.protocol.specs);
+    !containsFunction(omitShared(original)) &&
+    serializeState(omitShared(original)) === serializeState(omitShared(own));
   return canShare ? { ...instance, protocol } : instance;
 }
 
