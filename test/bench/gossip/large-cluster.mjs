@@ -42,10 +42,11 @@ function measureCluster(nodeCount) {
   cluster.run(600);
   if (cluster.ids.some((_, node) => cluster.getStatus(node).entries !== writes))
     throw new Error(`${nodeCount} nodes did not converge`);
-  const perWrite = (field) => sum(cluster.hosts.map((host) => host[field])) / writes;
+  // As in challenge 3d, each write stands for two operations: itself and a read.
+  const perOperation = (field) => sum(cluster.hosts.map((host) => host[field])) / (2 * writes);
   return {
-    messages: perWrite('receivedMessages'),
-    bytes: perWrite('receivedBytes'),
+    messages: perOperation('receivedMessages'),
+    bytes: perOperation('receivedBytes'),
     startMs,
     hubMs: cpuMs[0] / SECONDS,
     followerMs: median(cpuMs.slice(1, 10)) / SECONDS,

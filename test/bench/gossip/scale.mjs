@@ -21,7 +21,7 @@ async function measureCluster(nodeCount) {
   const list = (field, samples = own) => samples.map((sample) => sample[field]);
   return [
     String(nodeCount),
-    own[0].messages.toFixed(1),
+    own[0].messages.toFixed(2),
     own[0].bytes.toFixed(0),
     `${median(list('startMs')).toFixed(0)} ms`,
     `${median(list('hubMs')).toFixed(0)} ms`,
@@ -55,7 +55,7 @@ function measureBacklog(megabitsPerSecond) {
 
 const hubColumns = ["hub's CPU time to start", 'per second', 'relative to a follower'];
 if (CONTROL) hubColumns.push('control = 1');
-const rows = [['nodes', 'messages/write', 'bytes/write', ...hubColumns]];
+const rows = [['nodes', 'messages/op', 'bytes/op', ...hubColumns]];
 for (const nodeCount of [25, 200, 1000]) rows.push(await measureCluster(nodeCount));
 printTable(rows);
 process.stdout.write('\n');
