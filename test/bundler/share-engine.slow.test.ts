@@ -25,11 +25,11 @@ async function countCopies(imports: string, mode: string) {
   fs.writeFileSync(
     file,
     `${imports}
-    globalThis.loads.push({ growingSet, value });
+    globalThis.loads.push({ defineReplicated, value });
     export default defineReplicated({ requests: {}, value: growingSet, answer: {} });`,
   );
   fs.writeFileSync(built, (await bundleNode(file, 'node', mode)).code);
-  const loads: { growingSet: unknown; value: unknown }[] = [];
+  const loads: { defineReplicated: unknown; value: unknown }[] = [];
   Reflect.set(globalThis, 'loads', loads);
   try {
     const program = parseNodeArguments(loadBuiltNode(built), []);
@@ -38,7 +38,7 @@ async function countCopies(imports: string, mode: string) {
     Reflect.deleteProperty(globalThis, 'loads');
   }
   return {
-    engines: new Set(loads.map(({ growingSet }) => growingSet)).size,
+    engines: new Set(loads.map(({ defineReplicated }) => defineReplicated)).size,
     values: new Set(loads.map(({ value }) => value)).size,
   };
 }
@@ -48,6 +48,9 @@ describe.each(['run', 'debug'])('in a %s bundle, each instance has its own', (mo
     ['variables', 1, `${IMPORT_ENGINE} const value = {};`],
     ['imported files', 1, `${IMPORT_ENGINE} import { value } from './state.ts';`],
     ['CommonJS files', 1, `${IMPORT_ENGINE} import { value } from './state.cjs';`],
+    ['growingSet', 1, `${IMPORT_ENGINE} const value = growingSet;`],
+    ['counter', 1, `${IMPORT_ENGINE} import { counter as value } from 'maelstate/gossip';`],
+    ['view', 1, `${IMPORT_ENGINE} import { view as value } from 'maelstate/gossip';`],
     ['files before the engine', 3, `import { value } from './state.ts'; ${IMPORT_ENGINE}`],
     ['XState', 3, `${IMPORT_ENGINE} import { createActor as value } from 'xstate';`],
     ['XState in another file', 3, `${IMPORT_ENGINE} import { value } from './actors.ts';`],

@@ -7,6 +7,14 @@ import { ENTRY_ID } from './bundle.ts';
 
 const GOSSIP_ENGINE = join(packageFolder, 'dist/for-bundles/gossip.js');
 
+/** Stands for `maelstate/gossip`. It copies the plain objects, which a module can change in place. */
+const EXPORTS_ID = '\0maelstate/gossip';
+const EXPORTS_SOURCE = `import * as engine from ${JSON.stringify(GOSSIP_ENGINE)};
+export * from ${JSON.stringify(GOSSIP_ENGINE)};
+export const counter = /* @__PURE__ */ Object.assign({}, engine.counter);
+export const growingSet = /* @__PURE__ */ Object.assign({}, engine.growingSet);
+export const view = /* @__PURE__ */ Object.assign({}, engine.view);`;
+
 /**
  * Wraps the part of a bundle that follows the gossip engine in a function, which `receiveNode`
  * returns. Simulated nodes then have their own module variables, but run the same engine. With a
@@ -17,11 +25,13 @@ const GOSSIP_ENGINE = join(packageFolder, 'dist/for-bundles/gossip.js');
  */
 export const shareEngine: Plugin = {
   name: 'share-engine',
+  resolveId: { filter: { id: /^maelstate\/gossip$/ }, handler: () => EXPORTS_ID },
+  load: { filter: { id: new RegExp(`^${EXPORTS_ID}$`) }, handler: () => EXPORTS_SOURCE },
   renderChunk(code, { moduleIds, modules }) {
     const engine = listModules(this, GOSSIP_ENGINE);
     const user = listModules(this, this.getModuleInfo(ENTRY_ID)!.importedIds[0]!);
     const overlaps = [...user].some((id) => engine.has(id) || isOwnFile(id));
-    const first = modules[moduleIds.find((id) => user.has(id))!]?.code;
+    const first = modules[moduleIds.find((id) => user.has(id) && modules[id]?.code)!]?.code;
     const [start, end] = [first ? code.indexOf(first) : -1, code.lastIndexOf('})();')];
     if (overlaps || start === -1 || !moduleIds.includes(GOSSIP_ENGINE)) return null;
     const handOver = `globalThis[Symbol.for('${NODE_RECEIVER.description}')]?.onReloadable?.(__load);`;
