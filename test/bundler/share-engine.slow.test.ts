@@ -46,6 +46,11 @@ async function countCopies(imports: string, mode: string) {
 describe.each(['run', 'debug'])('in a %s bundle, each instance has its own', (mode) => {
   it.each([
     ['variables', 1, `${IMPORT_ENGINE} const value = {};`],
+    [
+      'variable named __load',
+      1,
+      `${IMPORT_ENGINE} const value = {}; const __load = () => value; globalThis.loads.keep = __load;`,
+    ],
     ['imported files', 1, `${IMPORT_ENGINE} import { value } from './state.ts';`],
     ['CommonJS files', 1, `${IMPORT_ENGINE} import { value } from './state.cjs';`],
     ['growingSet', 1, `${IMPORT_ENGINE} const value = growingSet;`],

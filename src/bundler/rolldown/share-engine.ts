@@ -34,8 +34,8 @@ export const shareEngine: Plugin = {
     const first = modules[moduleIds.find((id) => user.has(id) && modules[id]?.code)!]?.code;
     const [start, end] = [first ? code.indexOf(first) : -1, code.lastIndexOf('})();')];
     if (overlaps || start === -1 || !moduleIds.includes(GOSSIP_ENGINE)) return null;
-    const handOver = `globalThis[Symbol.for('${NODE_RECEIVER.description}')]?.onReloadable?.(__load);`;
-    const wrapped = `(function __load() {${code.slice(start, end)}${handOver}})();`;
+    const handOver = `globalThis[Symbol.for('${NODE_RECEIVER.description}')]?.onReloadable?.(__maelstateLoad);`;
+    const wrapped = `(function __maelstateLoad() {${code.slice(start, end)}${handOver}})();`;
     // Neither changed line has a mapping, so the source map stays valid.
     return { code: code.slice(0, start) + wrapped + code.slice(end), map: null };
   },
