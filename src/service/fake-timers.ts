@@ -25,12 +25,17 @@ export const realClock = {
   clearTimeout: (timer: AbortController) => timer.abort(),
 };
 
-/** Warns if no global timer fires within a second. Call it for a service that can't work without them. */
-export async function warnIfTimersAreStopped(log: Log): Promise<void> {
+/**
+ * Warns if no global timer fires within a second. Call it for a service that can't work without them.
+ *
+ * @param closing Ends the check, so that it leaves no timer, and doesn't log after the test has ended.
+ */
+export async function warnIfTimersAreStopped(log: Log, closing: AbortSignal): Promise<void> {
   let hasFired = false;
-  setTimeout(() => (hasFired = true));
+  const timer = setTimeout(() => (hasFired = true));
+  closing.addEventListener('abort', clearTimeout.bind(null, timer));
   await delay(1000, undefined, { ref: false });
-  if (hasFired) return;
+  if (hasFired || closing.aborted) return;
   log(
     'Requests wait for timers that are faked and have not advanced. Advance them while you await a request, as with vi.useFakeTimers({ shouldAdvanceTime: true }) or jest.useFakeTimers({ advanceTimers: true }).',
     'warning',
