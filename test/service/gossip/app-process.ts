@@ -14,6 +14,7 @@ export interface AppOptions {
   nodes: string[] | 'auto';
   id?: string;
   dataDir?: string;
+  staleness?: number;
   /** The directory of the built checkout to run. */
   release?: string;
   env?: Record<string, string>;

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import fc from '../../support/fast-check.ts';
 import { describeOnNats } from '../../support/nats/nats-server.ts';
 import { runs } from '../../support/runs.ts';
-import { Churn, type Scenario, type Step } from './churn.ts';
+import { Churn, type Step } from './churn.ts';
 
 const JOINS: Step['type'][] = ['join', 'join', 'joinAndWait', 'joinAndWait'];
 const STOPS: Step['type'][] = ['stop', 'stop', 'stop', 'stopTwo'];
@@ -22,6 +22,9 @@ function generateSteps(types: Step['type'][]) {
     .map(([order, rest]) => order.map((type, index) => ({ type, ...rest[index]! })));
 }
 
+const EAGER_STALENESS = 600;
+const ROUND_STALENESS = 700;
+
 const count = runs(3, 48);
 const samples = FAULTS.map((faults) =>
   fc.sample(generateSteps([...JOINS, ...STOPS, ...faults]), { numRuns: count, unbiased: true }),
@@ -32,6 +35,7 @@ const scenarios = Array.from({ length: count }, (_, index) => ({
   index,
   isOpen: index % 2 === 0,
   hasDroppedHistory: index % 4 < 2,
+  staleness: index % 5 < 2 ? ROUND_STALENESS : EAGER_STALENESS,
   steps: samples[index % FAULTS.length]![index]!,
 }));
 
@@ -39,7 +43,7 @@ describeOnNats('a gossip service without disks', () => {
   const allEvents: string[] = [];
 
   test.concurrent.each(scenarios)(
-    'loses only the writes that its limits name, in scenario $index (open: $isOpen, dropped history: $hasDroppedHistory)',
+    'loses only the writes that its limits name, in scenario $index (open: $isOpen, dropped history: $hasDroppedHistory, staleness: $staleness)',
     async (scenario) => {
       const { problems, events, logs } = await Churn.run(scenario);
       allEvents.push(...events);
@@ -52,8 +56,13 @@ describeOnNats('a gossip service without disks', () => {
 
   test('the oracle finds the writes that a process loses if it exits without close()', async () => {
     const stop: Step = { type: 'stop', target: 1, waitMs: 0 };
-    const scenario: Scenario = { isOpen: true, hasDroppedHistory: false, steps: [stop, stop] };
-    const { problems } = await Churn.run({ ...scenario, skipsClose: true });
+    const { problems } = await Churn.run({
+      isOpen: true,
+      hasDroppedHistory: false,
+      staleness: ROUND_STALENESS,
+      steps: [stop, stop],
+      skipsClose: true,
+    });
     expect(problems).toContainEqual(expect.stringMatching(/^stop p\d lost /));
   });
 

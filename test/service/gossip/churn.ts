@@ -22,6 +22,8 @@ export interface Scenario {
   isOpen: boolean;
   /** Whether a new process needs a state instead of the log. */
   hasDroppedHistory: boolean;
+  /** Above the default, a write waits for a round, so a stopping process has more to hand over. */
+  staleness: number;
   steps: Step[];
   skipsClose?: boolean;
 }
@@ -107,11 +109,11 @@ export class Churn {
     const hasSource = await this.#isAnyConnected(this.#listActive());
     const [first = new Set<string>(), ...others] = await this.#readAll();
     const settled = [...first].filter((key) => others.every((keys) => keys.has(key)));
-    const { isOpen, skipsClose = false } = this.#scenario;
+    const { isOpen, staleness, skipsClose = false } = this.#scenario;
     const name = `p${this.#all.length}`;
     const location = { nats: this.#server.url, cluster: 'churn', id };
     const nodes = isOpen ? 'auto' : IDS;
-    const app = await AppProcess.start({ name, ...location, nodes, skipsClose });
+    const app = await AppProcess.start({ name, ...location, nodes, staleness, skipsClose });
     this.#all.push(app);
     this.events.push(`join ${name} as ${id}`);
     if (!this.#isNatsUp) return void this.#waiting.push(app);
