@@ -44,9 +44,9 @@ describeInChromium('web pages in Chromium', () => {
     expect(pageErrors).toEqual([]);
   });
 
-  it("the report for the README's failing example shows the lost value and its cause without scrolling", async () => {
+  it("the report for the tutorial's failing example shows the lost value and its cause without scrolling", async () => {
     const [example] = parseExamples(
-      readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8'),
+      readFileSync(join(import.meta.dirname, '../../docs/tutorials/get-started.md'), 'utf8'),
     );
     const { command = '', file } = example ?? {};
     prepareClone(join(cli.folder, 'clone'), file ? [file] : []);
