@@ -14,25 +14,36 @@ const MAX_CREDIT_MS = 500;
  * second, and each change repeats every watcher's read. Each watcher gets an equal share of the time.
  */
 export class WatcherPace {
-  #restsUntil = -Infinity;
+  /** The rest that was due at `#updatedAt`. A negative value is a credit. */
+  #debtMs = -MAX_CREDIT_MS;
+  #updatedAt = performance.now();
 
   /** How long to wait before the next read, if it is positive. */
   get restMs(): number {
-    return Math.min(this.#restsUntil - performance.now(), MAX_REST_MS);
+    this.#subtractElapsedTime();
+    return Math.min(this.#debtMs, MAX_REST_MS);
   }
 
   /** Runs the synchronous part of a read, and adds its cost to the next rest. */
   measure<T>(read: () => T, watcherCount: number): T {
-    const startedAt = performance.now();
+    this.#subtractElapsedTime();
     const result = read();
-    const costMs = ((performance.now() - startedAt) * watcherCount) / MAX_BUSY_FRACTION;
-    this.#restsUntil = Math.max(this.#restsUntil, startedAt - MAX_CREDIT_MS) + costMs;
+    this.#debtMs += ((performance.now() - this.#updatedAt) * watcherCount) / MAX_BUSY_FRACTION;
     return result;
   }
 
   /** Waits for `restMs`. Any cost beyond the longest rest is forgiven. */
   async rest(signal: AbortSignal): Promise<void> {
-    await delay(this.restMs, undefined, { signal }).catch(() => signal.throwIfAborted());
-    this.#restsUntil = Math.min(this.#restsUntil, performance.now());
+    const restMs = Math.max(0, this.restMs);
+    await delay(restMs, undefined, { signal }).catch(() => signal.throwIfAborted());
+    this.#subtractElapsedTime();
+    this.#debtMs = Math.min(this.#debtMs, 0);
+  }
+
+  #subtractElapsedTime(): void {
+    const now = performance.now();
+    const elapsedMs = Math.max(0, now - this.#updatedAt); // Fake timers set the clock back.
+    this.#debtMs = Math.max(this.#debtMs - elapsedMs, -MAX_CREDIT_MS);
+    this.#updatedAt = now;
   }
 }

@@ -133,6 +133,16 @@ describe('the pace of watchers', () => {
     expect(busyFraction).toBeCloseTo(0.1, 1);
   });
 
+  it('does not rest when fake timers set the clock back', () => {
+    const now = jest.spyOn(performance, 'now').mockReturnValue(60_000);
+    const pace = new WatcherPace();
+    pace.measure(() => {}, 1);
+    now.mockReturnValue(0);
+    const { restMs } = pace;
+    now.mockRestore();
+    expect(restMs).toBeLessThan(0);
+  });
+
   it('rests for at most 300 ms', () => {
     expect(Math.max(...listRests(500, 1))).toBe(300);
   });
