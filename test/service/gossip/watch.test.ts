@@ -32,6 +32,13 @@ describe('watch', () => {
     expect((await deletion).value).toEqual({ flags: {} });
   });
 
+  it('yields the reply from before a write that starts in the same turn', async () => {
+    const service = await start();
+    const first = service.watch({ type: 'flags' }).next();
+    await service.turn({ flag: 'dark', on: true });
+    expect(await Promise.race([first, 'pending'])).toEqual({ done: false, value: { flags: {} } });
+  });
+
   it('gives a slow consumer only the latest reply', async () => {
     const service = await start();
     const watcher = service.watch({ type: 'flags' });
