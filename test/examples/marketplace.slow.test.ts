@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { connect } from 'maelstate/client';
-import { freePort } from '../support/nats/nats-server.ts';
+import { findFreePort } from '../support/free-port.ts';
 import { runs } from '../support/runs.ts';
 import type order from './marketplace/order.ts';
 import type shipment from './marketplace/shipment.ts';
@@ -43,7 +43,7 @@ const KILLS = runs(5, 50);
 const ORDERS = runs(100, 500);
 
 test(`the marketplace never duplicates, oversells, or loses a reservation across ${ORDERS} orders, ${KILLS} kills, and a recreated warehouse`, async () => {
-  const port = await freePort();
+  const port = await findFreePort();
   const options = (name: string) => ({
     address: `http://127.0.0.1:${port}/${name}`,
     patienceMs: 60_000,

@@ -1,13 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { connect } from 'maelstate/client';
+import { findFreePort } from '../support/free-port.ts';
 import { eventually } from '../support/wait-until.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -18,20 +17,12 @@ afterAll(() => {
   rmSync(dataDir, { recursive: true });
 });
 
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 /**
  * Starts an example application. Returns its process and a function that sends a POST request to
  * it.
  */
 async function start(file: string, variables: Record<string, string> = {}) {
-  const port = Number(variables['PORT'] ?? (await freePort()));
+  const port = Number(variables['PORT'] ?? (await findFreePort()));
   const args = [
     '--import',
     join(root, 'dist/typescript.js'),

@@ -6,9 +6,10 @@ import { afterEach, expect, test } from '@jest/globals';
 import { actorRef } from 'maelstate/client';
 import { serve, type Served, type ServeOptions } from 'maelstate/service';
 import { assign, createMachine, sendTo } from 'xstate';
+import { findFreePort } from '../support/free-port.ts';
 import { eventually } from '../support/wait-until.ts';
 import { readPage } from '../support/markdown.ts';
-import { describeOnNats, freePort, NatsServer } from '../support/nats/nats-server.ts';
+import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { describeOnPostgres } from '../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../support/postgres/postgres-fixture.ts';
 import { getProgram } from '../support/postgres/postgres-server.ts';
@@ -116,7 +117,7 @@ test('an archive of a stopped group is consistent', async () => {
 });
 
 test('a group restores one backup for each key, and ignores restore once it has data', async () => {
-  const port = await freePort();
+  const port = await findFreePort();
   const shop = await start({ port });
   await createBookings(shop);
   await eventually(async () => expect(await shop.booking.undelivered()).toEqual([]));
@@ -149,12 +150,12 @@ test('a mistake in restore is reported before any machine is restored', async ()
 function testWarnings(getOptions: () => ServeOptions): void {
   test('backup warns about a group, remotes, and senders', async () => {
     const options = getOptions();
-    const port = await freePort();
+    const port = await findFreePort();
     await start({ ...options, port });
     expect(await backUp(at(port, 'booking'))).toContain(`doesn't include "show".`);
     await stopAll();
 
-    const showPort = await freePort();
+    const showPort = await findFreePort();
     const shows = track(await serve(show, { ...common, ...options, port: showPort }));
     expect(await backUp(at(showPort))).toBe('');
     const remotes = `show=http://127.0.0.1:${showPort}`;

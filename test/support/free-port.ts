@@ -1,27 +1,19 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
-
-/** Returns a loopback port that was free a moment ago. */
-export async function findFreePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
-}
-
-const usedPorts = new Set<number>();
+import { createServer } from 'node:net';
 
 /**
- * Returns a free port below the range that the system assigns, so that no connection takes it while
- * a process is starting.
+ * A port stays unbound while its process starts, so nothing else may take it. Each Jest worker has its
+ * own range, below the ports that the system assigns to connections and to `listen(0)`.
  */
-export async function findUnassignedPort(): Promise<number> {
+const RANGE_SIZE = 1000;
+const firstPort = 20_000 + (Number(process.env['JEST_WORKER_ID'] ?? 0) % 12) * RANGE_SIZE;
+let offset = randomInt(RANGE_SIZE);
+
+/** Returns a free loopback port. */
+export async function findFreePort(): Promise<number> {
   for (;;) {
-    const port = randomInt(20_000, 32_000);
-    if (usedPorts.has(port)) continue;
-    usedPorts.add(port);
+    const port = firstPort + (offset++ % RANGE_SIZE);
     const server = createServer().listen(port, '127.0.0.1');
     if (!(await once(server, 'listening').catch(() => false))) continue;
     await once(server.close(), 'close');

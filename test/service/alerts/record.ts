@@ -4,12 +4,11 @@
 // `scenarios` lists the available scenarios. `alerts.test.ts` checks which alerts each recording
 // fires.
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { findFreePort } from '../../support/free-port.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
@@ -165,14 +164,6 @@ function formatSamples(samples: readonly (number | undefined)[], count: number):
   return tokens.join(' ');
 }
 
-async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  probe.close();
-  return port;
-}
-
 const [, , scenarioName = ''] = process.argv;
 const runScenario = scenarios[scenarioName];
 if (!runScenario)
@@ -180,7 +171,7 @@ if (!runScenario)
     `Unknown scenario "${scenarioName}". Valid scenarios: ${Object.keys(scenarios).join(', ')}.`,
   );
 const folder = mkdtempSync(join(tmpdir(), 'alerts-'));
-const natsPort = String(await freePort());
+const natsPort = String(await findFreePort());
 const server = spawn('nats-server', ['-a', '127.0.0.1', '-p', natsPort], { stdio: 'ignore' });
 const ids = ['n0', 'n1', 'n2'];
 const args = [
@@ -192,7 +183,7 @@ const args = [
   folder,
 ];
 const nodes = await Promise.all(
-  ids.map(async (id) => new RecordedNode(id, await freePort(), args)),
+  ids.map(async (id) => new RecordedNode(id, await findFreePort(), args)),
 );
 try {
   for (const node of nodes) node.start();

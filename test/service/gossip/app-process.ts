@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { findUnassignedPort } from '../../support/free-port.ts';
+import { findFreePort } from '../../support/free-port.ts';
 import { CURRENT_RELEASE } from '../../support/releases.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
@@ -55,7 +55,7 @@ export class AppProcess {
   }
 
   static async start(options: AppOptions): Promise<AppProcess> {
-    return new AppProcess(options, await findUnassignedPort());
+    return new AppProcess(options, await findFreePort());
   }
 
   signal(name: NodeJS.Signals): void {

@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { describeOnNats, freePort, NatsServer } from '../../support/nats/nats-server.ts';
+import { findFreePort } from '../../support/free-port.ts';
+import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { CURRENT_RELEASE, PREVIOUS_RELEASE, withReleases } from '../../support/releases.ts';
 import { some } from '../../support/runs.ts';
 import { eventually, waitUntil } from '../../support/wait-until.ts';
@@ -75,7 +76,9 @@ describeOnNats('gossip processes under load', () => {
         );
       setServerPassword('first');
       setClientPassword('first');
-      const routes = await Promise.all(IDS.map(async () => `nats://127.0.0.1:${await freePort()}`));
+      const routes = await Promise.all(
+        IDS.map(async () => `nats://127.0.0.1:${await findFreePort()}`),
+      );
       const servers = await Promise.all(
         routes.map((route, index) => {
           const file = join(folder, `${index}.conf`);

@@ -1,10 +1,11 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe } from '@jest/globals';
+import { findFreePort } from '../free-port.ts';
 import { waitUntil } from '../wait-until.ts';
 
 function isInstalled(): boolean {
@@ -23,15 +24,6 @@ if (!hasServer)
 /** `describe` for tests that need `nats-server`. Skips the tests if it isn't installed. */
 export const describeOnNats = hasServer ? describe : describe.skip;
 
-/** Returns a loopback port that was free a moment ago. */
-export async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  probe.close();
-  return port;
-}
-
 /** A NATS server process for one test, with JetStream enabled, on a free loopback port. */
 export class NatsServer {
   readonly url: string;
@@ -47,7 +39,7 @@ export class NatsServer {
   }
 
   static async start(...args: string[]): Promise<NatsServer> {
-    const server = new NatsServer(await freePort(), args);
+    const server = new NatsServer(await findFreePort(), args);
     await server.restart();
     return server;
   }

@@ -3,13 +3,14 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { setup } from 'xstate';
 import { defineProtocol, message } from 'maelstate';
+import { findFreePort } from '../../support/free-port.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { NatsTransport } from '../../../src/transport/nats/nats-transport.ts';
 import { requestNodeLock, NodeLock } from '../../../src/transport/nats/node-lock.ts';
 import { shutDown } from '../../../src/service/shutdown.ts';
 import { startReplica } from '../../../src/service/replica/start-replica.ts';
-import { describeOnNats, freePort, NatsServer } from '../../support/nats/nats-server.ts';
+import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 
 /** A TCP proxy that can be cut to simulate a network partition. */
 class TcpProxy {
@@ -184,7 +185,7 @@ describeOnNats('NodeLock', () => {
   });
 
   test('the earlier of two holders survives when a partition between NATS servers heals', async () => {
-    const ports = await Promise.all([freePort(), freePort()]);
+    const ports = await Promise.all([findFreePort(), findFreePort()]);
     const route = new TcpProxy(`nats://127.0.0.1:${ports[0]}`);
     await route.open();
     route.cut();

@@ -8,7 +8,8 @@ import { afterAll, expect, test } from '@jest/globals';
 import { connect } from 'maelstate/client';
 import type order from '../../../examples/marketplace/order.ts';
 import type warehouse from '../../../examples/marketplace/warehouse.ts';
-import { describeOnNats, freePort, NatsServer } from '../../../support/nats/nats-server.ts';
+import { findFreePort } from '../../../support/free-port.ts';
+import { describeOnNats, NatsServer } from '../../../support/nats/nats-server.ts';
 import { runs } from '../../../support/runs.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 
@@ -31,7 +32,7 @@ describeOnNats('three machines on three nodes', () => {
     const file = join(root, 'test/support/actors/market-node.ts');
     const args = ['--import', join(root, 'dist/typescript.js'), file];
     const variables = {
-      PORT: String(await freePort()),
+      PORT: String(await findFreePort()),
       DATA_DIR: dataDir,
       NATS: server?.url,
       ID: id,

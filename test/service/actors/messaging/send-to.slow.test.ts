@@ -7,7 +7,7 @@ import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
 import { type AnyActorRef, assign, sendTo, setup } from 'xstate';
 import type marketOrder from '../../../examples/marketplace/order.ts';
-import { freePort } from '../../../support/nats/nats-server.ts';
+import { findFreePort } from '../../../support/free-port.ts';
 import { ServiceProcess } from '../../../support/nats/service-process.ts';
 import { buildOnce } from '../../../support/nodes/build-once.ts';
 
@@ -83,7 +83,7 @@ test('startActors runs several machines with one simulated process and clock', a
 test('machines in separate processes reach each other through their configured URLs', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'apart-'));
   const names = ['order', 'shipment', 'warehouse'];
-  const ports = await Promise.all(names.map(freePort));
+  const ports = await Promise.all(names.map(findFreePort));
   const addresses = names.map((name, index) => `${name}=http://127.0.0.1:${ports[index]}`);
   const nodes = names.map((name, index) => {
     const file = buildOnce(join(import.meta.dirname, `../../../examples/marketplace/${name}.ts`));
