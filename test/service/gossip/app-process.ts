@@ -20,7 +20,7 @@ export interface AppOptions {
   env?: Record<string, string>;
   /** Whether the process also deletes keys. */
   deletes?: boolean;
-  /** An injected bug: the process exits on SIGTERM without closing its service. */
+  /** An injected bug: after SIGTERM, the process writes once more and exits without `close()`. */
   skipsClose?: boolean;
 }
 

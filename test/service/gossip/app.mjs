@@ -39,11 +39,13 @@ async function deleteKey(count) {
 }
 
 const service = await serve(map, { ...options, timeoutMs: 60_000 }); // A busy host can stall a disk.
-process.once('SIGTERM', () => (skipsClose ? process.exit() : service.close()));
+let exitsAfterWrite = false;
+process.once('SIGTERM', () => (skipsClose ? (exitsAfterWrite = true) : service.close()));
 try {
   for (let count = 0; ; count++) {
     await service.put({ key: `${name}/${count}` });
     print(`put ${name}/${count}`);
+    if (exitsAfterWrite) process.exit();
     if (deletes && count % 4 === 3) await deleteKey(count);
     await delay(10);
   }
