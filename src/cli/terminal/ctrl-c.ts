@@ -34,9 +34,15 @@ const LISTENER_SOURCE = `
  */
 export class CtrlC {
   readonly #state = new Int32Array(new SharedArrayBuffer(8));
-  readonly #listener = new Worker(LISTENER_SOURCE, { eval: true, workerData: this.#state });
-  /** Resolves when the listener thread has started. Until then, Ctrl-C has its default behavior. */
-  readonly ready = once(this.#listener, 'message').then(() => this.#listener.unref());
+
+  /** Starts the listener thread, and resolves when it is ready. */
+  static async watch(): Promise<CtrlC> {
+    const ctrlC = new CtrlC();
+    const listener = new Worker(LISTENER_SOURCE, { eval: true, workerData: ctrlC.#state });
+    await once(listener, 'message');
+    listener.unref();
+    return ctrlC;
+  }
 
   /** Whether Ctrl-C was pressed. The caller should end soon after. */
   get isPressed(): boolean {
@@ -59,8 +65,7 @@ const POLL_INTERVAL_MS = 50;
  * never returns to the event loop.
  */
 export async function runWithCtrlC<T>(run: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const ctrlC = new CtrlC();
-  await ctrlC.ready;
+  const ctrlC = await CtrlC.watch();
   const controller = new AbortController();
   const poll = setInterval(() => {
     if (ctrlC.isPressed) controller.abort();
