@@ -23,6 +23,7 @@ function start(nodeCount: number, { isService = true, stalenessMs = 600, hasDisk
 /** Writes on the last follower, and returns the longest time until the first follower has a write. */
 function measureStream(cluster: GossipCluster, intervalMs: number): number {
   const writtenAt: number[] = [];
+  const { entries } = cluster.getStatus(1);
   let longestMs = 0;
   for (let ms = 0; ms < 3000; ms++) {
     if (ms % intervalMs === 0 && ms < 1000) {
@@ -30,7 +31,7 @@ function measureStream(cluster: GossipCluster, intervalMs: number): number {
       writtenAt.push(cluster.time);
     }
     cluster.run(1);
-    const oldest = writtenAt[cluster.getStatus(1).entries];
+    const oldest = writtenAt[cluster.getStatus(1).entries - entries];
     if (oldest !== undefined) longestMs = Math.max(longestMs, cluster.time + 1 - oldest);
   }
   return longestMs;
@@ -72,6 +73,28 @@ describe('an eager service', () => {
     // The writer and the hub each rest for 2 ms per peer.
     expect(measureStream(cluster, 1)).toBeLessThanOrEqual(2 + 4 * (nodeCount - 1));
     expect(count).toBeLessThanOrEqual(500 + 2 * nodeCount);
+  });
+
+  it.each([
+    ['hub', 0, 8, [25, 40]],
+    ['follower', 2, 3, [70, 100]],
+    ['follower', 2, 8, [48, 52]],
+  ])('lets a %s (n%i) rest longer at %i writes per ms, until they stop', (_, node, rate, range) => {
+    const cluster = start(3);
+    let count = 0;
+    cluster.getDelays = (from, to, body) => {
+      if (from === node && to !== 1 && (body.news || body.values)) count++;
+      return [1];
+    };
+    for (let index = 0; index < 1000 * rate; index++) {
+      cluster.ask(node, { type: 'put', key: `${index}`, value: '' });
+      if (index % rate === 0) cluster.run(1);
+    }
+    // The rest is 4 ms times the rate, but at most 20 ms on a follower.
+    expect(count).toBeGreaterThanOrEqual(range[0]!);
+    expect(count).toBeLessThanOrEqual(range[1]!);
+    cluster.run(100);
+    expect(measureStream(cluster, 20)).toBeLessThanOrEqual(4);
   });
 
   it("doesn't flood a slow follower, whose probes would then time out", () => {

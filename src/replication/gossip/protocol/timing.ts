@@ -13,6 +13,13 @@ export const DEFAULT_BUDGET_MS = 600;
 /** How long an eager node rests for each of its peers. A hub then sends at most 500 messages per second. */
 export const REST_PER_PEER_MS = 2;
 
+/**
+ * Returns how long an eager node rests after it has sent `entryCount` entries. They arrived during one
+ * rest, so above one entry per millisecond, the result settles at `restMs` times that rate.
+ */
+export const extendRest = (restMs: number, entryCount: number): number =>
+  entryCount > restMs ? Math.round(Math.sqrt(restMs * entryCount)) : restMs;
+
 export type GossipTiming = ReturnType<typeof computeGossipTiming>;
 
 /**
