@@ -263,7 +263,9 @@ function check(conditions: Conditions) {
   const untilStoredMs =
     queuedBytes / (125 * megabitsPerSecond) + (hung === undefined ? (syncMs ?? 0) : 7200);
   const repeats = isFast ? 0 : untilStoredMs / (1.1 * Math.min(600, ...stalenessMs));
-  expect(result.largeWriteCopies).toBeLessThanOrEqual((conditions.loss > 0 ? 8 : 3) + repeats);
+  // An eager node's messages are close enough to overtake each other, which looks like a loss.
+  const hasGaps = conditions.loss > 0 || (conditions.reorders && hasEagerNode);
+  expect(result.largeWriteCopies).toBeLessThanOrEqual((hasGaps ? 8 : 3) + repeats);
   return result;
 }
 
