@@ -109,3 +109,38 @@ it.each([
   committer.write({ type: 'disk.snapshot', snapshot: 1 });
   expect([written.map(({ snapshot }) => snapshot), outcomes]).toEqual([['1', '2'], [outcome]]);
 });
+
+it.each([
+  { yieldsBetweenSyncs: true, callerYields: false, syncs: 10 },
+  { yieldsBetweenSyncs: true, callerYields: true, syncs: 10 },
+  { yieldsBetweenSyncs: false, callerYields: false, syncs: 19 },
+])(
+  'Committer syncs 10 sequential writes in a stream of other records: %j',
+  async ({ yieldsBetweenSyncs, callerYields, syncs }) => {
+    let appended = 0;
+    let syncCount = 0;
+    let caller = { upTo: 0, resume: () => {} };
+    const append = () => {
+      committer.write({ type: 'disk.append', records: [0] });
+      return ++appended;
+    };
+    const write: Store['write'] = (_, done) =>
+      void setTimeout(() => {
+        if (++syncCount < 30) append();
+        done();
+      });
+    const committer = new Committer({
+      store: { write } as Store,
+      soon: setImmediate,
+      yieldsBetweenSyncs,
+      onSynced: (upTo) => upTo >= caller.upTo && caller.resume(),
+      onFailed: () => {},
+    });
+    for (let count = 0; count < 10; count++) {
+      if (callerYields) await new Promise(setImmediate);
+      await new Promise<void>((resume) => (caller = { upTo: append(), resume }));
+    }
+    expect(syncCount).toBe(syncs);
+    await new Promise<void>((resolve) => committer.onceIdle(resolve));
+  },
+);

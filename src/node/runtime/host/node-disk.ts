@@ -15,7 +15,7 @@ import { measureTask } from './task-timing.ts';
  */
 export function createDisk(
   program: NodeProgram,
-  { store, soon }: NodeEnvironment,
+  { store, soon, yieldsBetweenSyncs }: NodeEnvironment,
   getActor: () => Actor<AnyStateMachine> | undefined,
   onFailure: (problem: string) => void,
 ): Committer | NoDisk {
@@ -34,7 +34,7 @@ export function createDisk(
     const actor = getActor();
     return actor && program.remembered?.(actor.getSnapshot().context as never);
   };
-  return new Committer({ store, soon, onSynced, onFailed, remembered });
+  return new Committer({ store, soon, yieldsBetweenSyncs, onSynced, onFailed, remembered });
 }
 
 /**
