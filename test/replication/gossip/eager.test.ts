@@ -97,6 +97,21 @@ describe('an eager service', () => {
     expect(measureStream(cluster, 20)).toBeLessThanOrEqual(4);
   });
 
+  it("counts the writes of other nodes toward a follower's rest", () => {
+    const cluster = start(3);
+    let count = 0;
+    cluster.getDelays = (from, _, body) => {
+      if (from === 2 && body.news) count++;
+      return [1];
+    };
+    for (let ms = 0; ms < 1000; ms++) {
+      for (const node of [0, 1, 2]) cluster.ask(node, { type: 'put', key: `${ms}`, value: '' });
+      cluster.run(1);
+    }
+    expect(count).toBeGreaterThanOrEqual(70);
+    expect(count).toBeLessThanOrEqual(100);
+  });
+
   it("doesn't flood a slow follower, whose probes would then time out", () => {
     const cluster = start(3);
     cluster.hosts[2]!.bytesPerSecond = 1e6;

@@ -13,12 +13,23 @@ export const DEFAULT_BUDGET_MS = 600;
 /** How long an eager node rests for each of its peers. A hub then sends at most 500 messages per second. */
 export const REST_PER_PEER_MS = 2;
 
+/** The size of an eager node's log when it last sent entries, and its growth since the time before. */
+export interface Load {
+  logSize: number;
+  growth: number;
+}
+
+export const updateLoad = (load: Load | undefined, logSize: number): Load => ({
+  logSize,
+  growth: logSize - (load?.logSize ?? logSize),
+});
+
 /**
- * Returns how long an eager node rests after it has sent `entryCount` entries. They arrived during one
- * rest, so above one entry per millisecond, the result settles at `restMs` times that rate.
+ * Returns how long an eager node rests under a load. The growth is that of one rest, so above one entry
+ * per millisecond, the result settles at `restMs` times that rate.
  */
-export const extendRest = (restMs: number, entryCount: number): number =>
-  entryCount > restMs ? Math.round(Math.sqrt(restMs * entryCount)) : restMs;
+export const extendRest = (restMs: number, load: Load | undefined): number =>
+  load && load.growth > restMs ? Math.round(Math.sqrt(restMs * load.growth)) : restMs;
 
 export type GossipTiming = ReturnType<typeof computeGossipTiming>;
 
