@@ -79,15 +79,15 @@ describe('an eager service', () => {
     ['hub', 0, 8, [25, 40]],
     ['follower', 2, 3, [70, 100]],
     ['follower', 2, 8, [48, 52]],
-  ])('lets a %s (n%i) rest longer at %i writes per ms, until they stop', (_, node, rate, range) => {
+  ])('lets a %s (n%i) rest longer at %i writes per ms, until they stop', (_, id, rate, range) => {
     const cluster = start(3);
     let count = 0;
     cluster.getDelays = (from, to, body) => {
-      if (from === node && to !== 1 && (body.news || body.values)) count++;
+      if (from === id && to !== 1 && (body.news || body.values)) count++;
       return [1];
     };
     for (let index = 0; index < 1000 * rate; index++) {
-      cluster.ask(node, { type: 'put', key: `${index}`, value: '' });
+      cluster.ask(id, { type: 'put', key: `${index}`, value: '' });
       if (index % rate === 0) cluster.run(1);
     }
     // The rest is 4 ms times the rate, but at most 20 ms on a follower.
@@ -105,7 +105,7 @@ describe('an eager service', () => {
       return [1];
     };
     for (let ms = 0; ms < 1000; ms++) {
-      for (const node of [0, 1, 2]) cluster.ask(node, { type: 'put', key: `${ms}`, value: '' });
+      for (const id of [0, 1, 2]) cluster.ask(id, { type: 'put', key: `${ms}`, value: '' });
       cluster.run(1);
     }
     expect(count).toBeGreaterThanOrEqual(70);
