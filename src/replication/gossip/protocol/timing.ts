@@ -25,7 +25,7 @@ export const updateLoad = (load: Load | undefined, logSize: number): Load => ({
 });
 
 /**
- * Returns how long an eager node rests under a load. The growth is that of one rest, so above one entry
+ * Returns how long an eager node rests under a load. The log grew during one rest, so above one entry
  * per millisecond, the result settles at `restMs` times that rate.
  */
 export const extendRest = (restMs: number, load: Load | undefined): number =>
