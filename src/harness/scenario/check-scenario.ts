@@ -6,7 +6,7 @@ import {
 } from '../cluster/sandbox/async-sandbox.ts';
 import { hasType } from '../checkers/finding-types.ts';
 import { MissingTargetError } from '../stepper/base-stepper.ts';
-import { withNewClients } from '../stepper/step.ts';
+import { type ScenarioStep, withNewClients } from '../stepper/step.ts';
 import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
 import { awaitTurns, type Turns } from '../stepper/turns.ts';
 import { collectInvariantViolations } from './invariant-violations.ts';
@@ -76,13 +76,18 @@ function* waitsWithNewClients(subject: ScenarioTarget, choices: readonly string[
   return (yield* completeScenario(subject, steps)).wait !== undefined;
 }
 
-function* selectPossibleSteps(subject: ScenarioTarget, steps: readonly string[]): Turns<string[]> {
+/** Runs steps, and returns those that don't fail with a `Skipped` error. */
+export function* selectPossibleSteps(
+  subject: ScenarioTarget,
+  steps: readonly (ScenarioStep | string)[],
+  Skipped = MissingTargetError,
+): Turns<string[]> {
   const stepper = new Stepper(subject);
   for (const step of steps) {
     try {
       yield* stepper.run(step);
     } catch (error) {
-      if (!(error instanceof MissingTargetError)) throw error;
+      if (!(error instanceof Skipped)) throw error;
     }
   }
   return stepper.choices;
