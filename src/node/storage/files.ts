@@ -65,7 +65,7 @@ function writeSome(file: number, bytes: Buffer, offset: number, position: number
 /** The flags for creating or truncating a file for use with `appendDurably`. */
 export const CREATE_OR_TRUNCATE = READ_AND_APPEND | constants.O_CREAT | constants.O_TRUNC;
 
-/** Runs a cleanup action and ignores any error. */
+/** Runs an optional file operation, such as a cleanup, and ignores any error. */
 export function ignoreErrors(action: () => void): void {
   try {
     action();

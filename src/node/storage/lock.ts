@@ -300,7 +300,8 @@ function getProcessIdentity(pid: number): string {
   return isAlive(pid) ? `${pid}` : '';
 }
 
-function isAlive(pid: number): boolean {
+/** Returns whether a process exists, even if it belongs to another user. Its PID may have been reused. */
+export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;

@@ -1,4 +1,5 @@
 import { appendFileSync, closeSync, openSync } from 'node:fs';
+import { ignoreErrors } from '../../../node/storage/files.ts';
 import { TailBuffer } from '../../utils/tail-buffer.ts';
 
 /**
@@ -10,7 +11,7 @@ const TAIL_BYTES = 1024 * 1024;
 /**
  * Writes a node's stderr to a file, omitting the middle of very long output. A restarted node
  * appends to the same file. Writes are synchronous, because the summary reads the file as soon as the
- * test ends.
+ * test ends. Their errors are ignored, because the results writer reports a full disk.
  */
 export class StderrLog {
   #file: number | undefined;
@@ -18,7 +19,7 @@ export class StderrLog {
   readonly #tail = new TailBuffer(TAIL_BYTES);
 
   constructor(path: string) {
-    ignoreDiskError(() => (this.#file = openSync(path, 'a')));
+    ignoreErrors(() => (this.#file = openSync(path, 'a')));
   }
 
   add(chunk: Buffer): void {
@@ -33,19 +34,11 @@ export class StderrLog {
     const { chunks, droppedBytes } = this.#tail;
     if (droppedBytes > 0) this.#write(`\n… ${droppedBytes} bytes omitted …\n`);
     for (const chunk of chunks) this.#write(chunk);
-    ignoreDiskError(() => this.#file !== undefined && closeSync(this.#file));
+    ignoreErrors(() => this.#file !== undefined && closeSync(this.#file));
     this.#file = undefined;
   }
 
   #write(data: Buffer | string): void {
-    ignoreDiskError(() => this.#file !== undefined && appendFileSync(this.#file, data));
-  }
-}
-
-function ignoreDiskError(access: () => void): void {
-  try {
-    access();
-  } catch {
-    // The results writer reports a full disk.
+    ignoreErrors(() => this.#file !== undefined && appendFileSync(this.#file, data));
   }
 }
