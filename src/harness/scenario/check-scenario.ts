@@ -76,7 +76,7 @@ function* waitsWithNewClients(subject: ScenarioTarget, choices: readonly string[
   return (yield* completeScenario(subject, steps)).wait !== undefined;
 }
 
-/** Runs steps, and returns those that don't fail with a `Skipped` error. */
+/** Runs each step, and returns the steps that don't fail with a `Skipped` error. */
 export function* selectPossibleSteps(
   subject: ScenarioTarget,
   steps: readonly (ScenarioStep | string)[],
