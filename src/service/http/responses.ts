@@ -1,10 +1,10 @@
 import type { Context } from 'hono';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { errorCodes } from '../../node/wire/error-codes.ts';
-import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { createEncodingErrorBody } from '../encoding-error.ts';
 import type { ClientRequestId } from '../local-requests.ts';
+import { encodeJsonBody } from './encode-json-body.ts';
 
 /** HTTP status for each Maelstrom error code. Unlisted codes map to 409. */
 const statuses = new Map<number, number>([
@@ -92,5 +92,5 @@ export function errorResponse(error: Error): Response {
 
 export function json(status: number, value: object): Response {
   const headers = { 'content-type': 'application/json' };
-  return new Response(`${stringifyExact(value)}\n`, { status, headers });
+  return new Response(encodeJsonBody(value), { status, headers });
 }

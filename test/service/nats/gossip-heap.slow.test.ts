@@ -20,6 +20,8 @@ describeOnNats('a gossip service with a 100 MB heap', () => {
 
   const rows = [
     { type: 'map', nodeCount: 1, filler: 'x', length: 200_000 },
+    // Escapes double the reply's length, so the heap has no room for it as one string.
+    { type: 'map', nodeCount: 1, filler: '"', length: 150_000 },
     { type: 'set', nodeCount: 3, filler: 'x', length: 200_000 },
     { type: 'map', nodeCount: 3, filler: '€', length: 20_000 },
     { type: 'set', nodeCount: 1, filler: '€', length: 20_000 },
@@ -27,7 +29,7 @@ describeOnNats('a gossip service with a 100 MB heap', () => {
     { type: 'map', nodeCount: 1, filler: 'x', length: 20, keys: 1000 },
     { type: 'map', nodeCount: 3, filler: 'x', length: 200_000 },
   ];
-  test.each(some(rows, 1))(
+  test.each(some(rows, 2))(
     'rejects changes at its limit, and serves all data after a restart: %j',
     async ({ type, nodeCount, filler, length, keys = 1 }) => {
       const name = `${type}-${nodeCount}-${length}`;
