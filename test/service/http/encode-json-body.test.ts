@@ -36,7 +36,7 @@ const leaf = fc.oneof(
     new Date(0),
     new Map([[1, 2]]),
     new Point(),
-    Pair.of(1, 'a'),
+    Pair.of('a', 'b'),
     Uint8Array.of(1, 2),
     Array(3),
     new ExactNumber(DIGITS),
