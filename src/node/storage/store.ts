@@ -58,8 +58,10 @@ export interface Store {
   /**
    * Compacts the log in the background. Only called between writes. If a store omits this method,
    * it receives the snapshot through `write`.
+   *
+   * @returns A promise that resolves when no compaction is running, even if this one failed.
    */
-  compact?(summary: StoredSnapshot): void;
+  compact?(summary: StoredSnapshot): Promise<void>;
   /** Closes the store and releases its lock. */
   close(): void;
 }

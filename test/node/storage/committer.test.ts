@@ -144,3 +144,35 @@ it.each([
     await new Promise<void>((resolve) => committer.onceIdle(resolve));
   },
 );
+
+const createMapSnapshot = (entries: object[]) => ({
+  'maelstate.map': { version: {}, entries, [Symbol.iterator]: () => entries.values() },
+});
+const placeholder = { time: 0, by: '', writes: [['']] };
+const liveEntry = { time: 1, by: 'n0', writes: [['a', 1]] };
+
+it.each([
+  ['waits for a queued compaction of an expired map', createMapSnapshot([placeholder]), true],
+  ['ignores a map with a key', createMapSnapshot([liveEntry]), false],
+  ['ignores a map that merged a placeholder', createMapSnapshot([placeholder, liveEntry]), false],
+  ['ignores another snapshot', [placeholder], false],
+])('Committer.onceErased %s', async (_, snapshot, waits) => {
+  const steps: string[] = [];
+  const compact = async () => {
+    await Promise.resolve();
+    steps.push('compacted');
+  };
+  const scheduled: (() => void)[] = [];
+  const committer = new Committer({
+    store: { compact } as Partial<Store> as Store,
+    soon: (callback) => scheduled.push(callback),
+    onSynced: () => {},
+    onFailed: () => {},
+  });
+  committer.write({ type: 'disk.snapshot', snapshot: snapshot as never, isSummary: true });
+  committer.onceErased(() => steps.push('stopped'));
+  await new Promise(setImmediate);
+  scheduled[0]!();
+  await new Promise(setImmediate);
+  expect(steps).toEqual(waits ? ['compacted', 'stopped'] : ['stopped', 'compacted']);
+});
