@@ -10,7 +10,7 @@ import { NodeProcess } from '../../../support/processes/node-process.ts';
 import { runs } from '../../../support/runs.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 
-/** How long the manual says that a stop waits. A starved process can use up that time. */
+/** The documented limit of the wait. A starved process can use up that time. */
 const WAIT_MS = 500;
 
 // A memory file system keeps the syncs of other tests from delaying these.
