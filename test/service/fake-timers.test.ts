@@ -1,7 +1,11 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it, jest } from '@jest/globals';
 import { createMachine } from 'xstate';
 import { serve } from '../../src/service.ts';
+import presence from '../examples/expiry/presence.ts';
 
 afterEach(() => void jest.useRealTimers());
 
@@ -15,3 +19,16 @@ it('a service that is closed under fake timers leaves no timer, and logs nothing
   await delay(1100);
   expect({ timerCount, logs }).toEqual({ timerCount: 0, logs: [] });
 });
+
+it('close() releases the directory of an expired map while the fake timers advance', async () => {
+  jest.useFakeTimers();
+  const dataDir = mkdtempSync(join(tmpdir(), 'fake-timers-'));
+  const service = await serve(presence, { dataDir, log: () => {} });
+  await service.ping({ user: 'ann' });
+  await jest.advanceTimersByTimeAsync(31_000);
+  const closing = service.close();
+  await jest.advanceTimersByTimeAsync(1000);
+  await closing;
+  expect(readdirSync(join(dataDir, 'n0')).filter((name) => name.startsWith('lock'))).toEqual([]);
+  rmSync(dataDir, { recursive: true });
+}, 30_000);

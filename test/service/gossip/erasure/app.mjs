@@ -20,4 +20,4 @@ const failure = await map.ended;
 const restarted = await start(3_600_000); // This fails if the directory is still locked.
 const { keys } = await restarted.list();
 await restarted.close();
-process.stdout.write(JSON.stringify({ closeMs, failure, keys }));
+process.stdout.write(JSON.stringify({ closeMs, failure, keys }), () => process.exit()); // A sync can still be pending.

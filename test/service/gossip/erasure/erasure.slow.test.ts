@@ -18,7 +18,7 @@ const root = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'e
 afterAll(() => rmSync(root, { recursive: true }));
 
 const preload = join(import.meta.dirname, 'slow-compaction.mjs');
-type Sync = number | 'fails' | 'stalls';
+type Sync = number | 'fails';
 const getEnv = (sync: Sync) => ({ NODE_OPTIONS: `--import=${preload}`, SYNC: `${sync}` });
 
 /** Runs `app.mjs`. `keys` are the keys that a restart with a higher `ttlMs` finds. */
@@ -44,10 +44,13 @@ it('close() erases the keys of an expired map from the disk', async () => {
   expect(checkedCount).toBeGreaterThan(0);
 }, 300_000);
 
-it.each(['fails', 'stalls'] as const)(
+it.each([
+  ['fails', 'fails'],
+  ['stalls', 3_600_000],
+] as const)(
   'close() succeeds and releases the directory if the compaction %s',
-  async (fault) => {
-    const { failure, keys } = await runApp(fault, [1]);
+  async (_, sync) => {
+    const { failure, keys } = await runApp(sync, [1]);
     expect({ failure, keys }).toEqual({ failure: undefined, keys: ['secret-0-0'] });
   },
   30_000,

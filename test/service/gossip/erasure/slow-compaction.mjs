@@ -1,4 +1,4 @@
-// Preloaded to disturb the syncs of a compaction. `SYNC` is a delay in milliseconds, `fails`, or `stalls`.
+// Preloaded to disturb the syncs of a compaction. `SYNC` is a delay in milliseconds, or `fails`.
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
@@ -10,7 +10,7 @@ const { fsync, openSync } = fs;
 // Appends don't call this function.
 fs.fsync = (file, done) => {
   if (SYNC === 'fails') done(Object.assign(new Error('EIO'), { code: 'EIO' }));
-  else if (SYNC !== 'stalls') setTimeout(() => fsync(file, done), Number(SYNC));
+  else setTimeout(() => fsync(file, done), Number(SYNC));
 };
 fs.openSync = (path, flags, mode) => {
   if (String(path).endsWith('.compacted') && flags === 'w')
