@@ -56,7 +56,8 @@ it.each([
   30_000,
 );
 
-it('a node on stdin erases the keys of an expired map before it exits', async () => {
+/** Ends a node's input during the compaction, and returns its log and how long it took to exit. */
+async function runOnStdin() {
   const bin = buildOnce(join(import.meta.dirname, 'secrets.mjs'));
   const dataDir = mkdtempSync(join(root, 'data-'));
   const node = new NodeProcess(['--data-dir', dataDir], getEnv(80), bin);
@@ -66,6 +67,12 @@ it('a node on stdin erases the keys of an expired map before it exits', async ()
   const endingAt = performance.now();
   node.child.stdin.end();
   expect(await node.exit()).toEqual({ code: 0, signal: null });
-  if (performance.now() - endingAt >= WAIT_MS) return;
-  expect(readFileSync(join(dataDir, 'n0', 'log'), 'latin1')).not.toContain('hidden-key');
-}, 60_000);
+  const exitMs = performance.now() - endingAt;
+  return { exitMs, log: readFileSync(join(dataDir, 'n0', 'log'), 'latin1') };
+}
+
+it('a node on stdin erases the keys of an expired map before it exits', async () => {
+  let run = await runOnStdin();
+  for (let retry = 0; retry < 10 && run.exitMs >= WAIT_MS; retry++) run = await runOnStdin();
+  expect(run.log).not.toContain('hidden-key');
+}, 120_000);
