@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { copyJson } from '../../../../src/node/wire/json/copy-json.ts';
+import { copyJson, copyMessageBody } from '../../../../src/node/wire/json/copy-json.ts';
 import fc from '../../../support/fast-check.ts';
 
 class SerializableSet {
@@ -56,4 +56,10 @@ it('copyJson throws for circular references and BigInt, like JSON.stringify', ()
   circular.push(circular);
   expect(() => copyJson(circular)).toThrow('circular');
   expect(() => copyJson([1n])).toThrow('BigInt');
+});
+
+it('copyMessageBody names a Set, which copyJson turns into an empty object', () => {
+  const body = { empty: {}, items: [1, { tags: new Set(['red']) }] };
+  expect(copyJson(body)).toEqual({ empty: {}, items: [1, { tags: {} }] });
+  expect(() => copyMessageBody(body)).toThrow('contains a Set at /items/1/tags');
 });
