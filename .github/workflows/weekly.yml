@@ -57,7 +57,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # The upgrade tests build earlier releases.
+          fetch-depth: 0 # The upgrade tests build the last release.
       - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { RELEASED_COMMITS } from '../support/release-list.ts';
+import { PREVIOUS_COMMIT } from '../support/previous-commit.ts';
 
 /**
  * Returns a test for whether a file in a working tree differs from a commit. If the clone doesn't
@@ -16,8 +16,5 @@ export function compareWithCommit(cwd: string, commit: string): (path: string) =
   return (path) => changed.has(path);
 }
 
-/** Returns whether a page has changed since the newest build in `releases.txt`. */
-export const hasChanged = compareWithCommit(
-  join(import.meta.dirname, '../..'),
-  RELEASED_COMMITS[0]!,
-);
+/** Returns whether a page has changed since the last release. */
+export const hasChanged = compareWithCommit(join(import.meta.dirname, '../..'), PREVIOUS_COMMIT);

@@ -1,40 +1,24 @@
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe } from '@jest/globals';
-import { RELEASED_COMMITS } from './release-list.ts';
+import { PREVIOUS_COMMIT } from './previous-commit.ts';
 
 export const CURRENT_RELEASE = join(import.meta.dirname, '../..');
 
-/** Returns whether `commit` is a listed release that is older than the release `other`. */
-export const isOlder = (commit: string, other: string) =>
-  RELEASED_COMMITS.indexOf(commit) > RELEASED_COMMITS.indexOf(other);
-
-/** A directory that has a built checkout of some releases, each named after its commit. */
+/** A directory that has a built checkout of the last release, which is named after its commit. */
 const { RELEASES } = process.env;
+const directory = resolve(RELEASES ?? '', PREVIOUS_COMMIT);
 
-/** The earlier releases that are available, newest first. */
-export const earlierReleases = RELEASED_COMMITS.map((commit) => ({
-  commit,
-  directory: resolve(RELEASES ?? '', commit),
-})).filter(({ directory }) => RELEASES && existsSync(join(directory, 'dist')));
-
-/**
- * Returns the directory of a release, or an empty string if the release isn't built. Pass a string
- * literal, because `.ci/build-releases` searches the tests for these calls.
- */
-export const findRelease = (commit: string) =>
-  earlierReleases.find((release) => release.commit === commit)?.directory ?? '';
-
-/** The directory of the release that clusters upgrade from, or an empty string if there is none. */
-export const PREVIOUS_RELEASE = earlierReleases[0]?.directory ?? '';
+/** The directory of the release that clusters upgrade from, or an empty string if it isn't built. */
+export const PREVIOUS_RELEASE = RELEASES && existsSync(join(directory, 'dist')) ? directory : '';
 
 if (!PREVIOUS_RELEASE) {
   process.stderr.write(
-    'No earlier release is built: upgrade tests are skipped. To run them, run .ci/build-releases DIRECTORY and set RELEASES=DIRECTORY\n',
+    'The last release is not built: upgrade tests are skipped. To run them, run .ci/build-releases DIRECTORY and set RELEASES=DIRECTORY\n',
   );
 }
 
-/** Returns `describeTests`, or `describe.skip` if no earlier release is built. */
+/** Returns `describeTests`, or `describe.skip` if the last release isn't built. */
 export const withReleases = (describeTests: typeof describe.skip = describe) =>
   PREVIOUS_RELEASE ? describeTests : describe.skip;
 

@@ -46,7 +46,7 @@ describeOnNats('a cluster under load', () => {
       await start(id, initialMembers);
       await cluster.waitUntilStable(3);
     }
-    expect(JSON.parse(await run('ask', 'count')).keys).toBeGreaterThan(0);
+    expect(JSON.parse(await run('request', 'count')).keys).toBeGreaterThan(0);
 
     for (const [id, count] of [
       ['n3', 4],
@@ -66,7 +66,7 @@ describeOnNats('a cluster under load', () => {
     await cluster.waitUntilStable(4);
 
     await run('backup', '--out', 'saved');
-    const { keys } = JSON.parse(await run('ask', 'count'));
+    const { keys } = JSON.parse(await run('request', 'count'));
     const loadResult = await stop();
     process.stderr.write(
       `${loadResult.operations.length} operations; the longest pause was ${Math.round(loadResult.longestPauseMs)} ms, until ${loadResult.endedAt}\n`,
@@ -81,7 +81,7 @@ describeOnNats('a cluster under load', () => {
       return cluster.start(service, id, fresh, '--cluster', 'fresh', '--restore', saved);
     });
     await Promise.all(nodes.map((node) => node.ready()));
-    const restored = JSON.parse(await run('ask', 'count'));
+    const restored = JSON.parse(await run('request', 'count'));
     expect(restored.keys).toBeGreaterThan(0);
     expect(restored.keys).toBeLessThanOrEqual(keys);
   }, 600_000);

@@ -1,5 +1,4 @@
 import { describe, expect, test } from '@jest/globals';
-import { findRelease } from '../../../support/releases.ts';
 import { runs } from '../../../support/runs.ts';
 import { Build, SMALL_BATCHES } from './sandbox.ts';
 import { Scenario } from './scenario.ts';
@@ -38,15 +37,13 @@ describe('gossip services under random faults, in simulated time', () => {
   });
 });
 
-const earlier = findRelease('e7139343');
-
-(earlier ? describe : describe.skip)('the generated test', () => {
-  test('finds that an earlier release breaks both rules', async () => {
-    const build = new Build(earlier, SMALL_BATCHES);
-    const unbroken = new Set(['NATS never stops a node', 'ready means data']);
-    for (let seed = 1; seed <= 200 && unbroken.size > 0; seed++)
-      for (const rule of (await Scenario.run(build, seed)).oracle.problems.keys())
-        unbroken.delete(rule);
-    expect([...unbroken]).toEqual([]);
-  });
+test.each([
+  ['NATS never stops a node', 'isSupervised: true', 'isSupervised: false'],
+  ['ready means data', 'return !gossip.isBehind &&', 'return false &&'],
+])('the generated test finds a bug that breaks "%s"', async (rule, find, put) => {
+  const build = new Build(undefined, [...SMALL_BATCHES, [find, put]]);
+  let isFound = false;
+  for (let seed = 1; seed <= 200 && !isFound; seed++)
+    isFound = (await Scenario.run(build, seed)).oracle.problems.has(rule);
+  expect(isFound).toBe(true);
 });
