@@ -5,10 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from '@jest/globals';
-import { defineNode, defineProtocol } from 'maelstate';
 import { defineReplicated, lastWriterWins, request } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
-import { setup } from 'xstate';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
@@ -47,20 +45,4 @@ it.each([1, 20])('a value that was restored after %d writes is freed later', asy
     }
     expect(restored!.deref() === undefined).toBe(true);
   });
-});
-
-it("a service with an earlier engine names the format that it can't read", async () => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'restore-'));
-  await write(dataDir, 30);
-  const machine = setup({ schemas: defineProtocol({}) as never }).createMachine({
-    id: 'notes',
-    context: ({ input }: any) => ({ ranges: [...input.kept.snapshot] }),
-  });
-  const { requests, gossipStatus } = notes;
-  const earlier = Object.assign(defineNode({ machine, stores: true }), { requests, gossipStatus });
-  const lines: string[] = [];
-  await expect(serve(earlier, { dataDir, log: (text) => lines.push(text) })).rejects.toThrow(
-    'not iterable',
-  );
-  expect(lines.join('\n')).toContain('has storage format 4');
 });

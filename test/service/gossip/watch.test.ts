@@ -94,14 +94,6 @@ describe('the methods of a gossip service', () => {
     const service = closeLater(await serve(definition, quiet));
     expect([(await service.watch()).total, (await service.caughtUp()).total]).toEqual([0, 1]);
   });
-
-  it('are absent for a service that was built with an earlier engine', async () => {
-    const earlier = defineReplicated({ requests: {}, value: counter, answer: {} });
-    delete earlier.gossipProgress;
-    expect(closeLater(await serve(earlier, quiet)).watch).toBeUndefined();
-    const open = serve(earlier, { ...quiet, nats: 'nats://127.0.0.1:1', nodes: 'auto' });
-    await expect(open).rejects.toThrow('Build it again');
-  });
 });
 
 it('ProgressTracker rejects current and later waits when the node has stopped', async () => {

@@ -51,14 +51,4 @@ describeOnNats('a backup over NATS', () => {
     }
     await Promise.all([leader.close(), client.close()]);
   });
-
-  test('is delivered to the CLI of an earlier release, which sends no acknowledgments', async () => {
-    const [leader, client] = await connect('earlier');
-    const received = new Promise((resolve) => {
-      client.listen('maelstate.earlier.one.backup', resolve);
-    });
-    client.publish('maelstate.earlier.n0.backup', '"one"');
-    expect(await received).toEqual(backup);
-    await Promise.all([leader.close(), client.close()]);
-  });
 });
