@@ -14,8 +14,8 @@ function installFixtureRun(version: string): void {
   symlinkSync(name, join(store, 'latest'));
 }
 
-it.each(['again', 'play store/latest', 'report'])(
-  'lab %s reports that a run from 0dc660a was saved by an earlier version',
+it.each(['rerun', 'play store/latest', 'report'])(
+  'maelstate %s reports that a run from 0dc660a was saved by an earlier version',
   async (commandLine) => {
     installFixtureRun('0dc660a');
     const { status, stderr } = await run(commandLine);
@@ -26,7 +26,7 @@ it.each(['again', 'play store/latest', 'report'])(
   },
 );
 
-it('lab store lists runs from earlier versions', async () => {
+it('maelstate store lists runs from earlier versions', async () => {
   installFixtureRun('0dc660a');
   expect((await run('store')).stdout).toMatch(
     /old format .*store\/echo\/\S+ {2}saved by an earlier/,
@@ -35,7 +35,7 @@ it('lab store lists runs from earlier versions', async () => {
   expect((await run('store')).stdout).toMatch(/valid .*store\/echo/);
 });
 
-it('lab report rebuilds the report of a run from 9725683', async () => {
+it('maelstate report rebuilds the report of a run from 9725683', async () => {
   installFixtureRun('9725683');
   expect(await run('report')).toMatchObject({ status: 0, stderr: '' });
 });

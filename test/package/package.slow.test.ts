@@ -51,7 +51,7 @@ async function generateAndTestNode(folder: UserFolder, command: string): Promise
 
 /** Starts the inspector and runs a test that connects to it. */
 async function inspect(folder: UserFolder): Promise<void> {
-  const child = folder.start('maelstate', 'inspect', '--port', '0');
+  const child = folder.start('maelstate', 'serve', '--port', '0');
   try {
     const page = await readInspectorUrl({ child });
     expect(await (await fetch(page)).text()).toMatch(/<!doctype html>/i);

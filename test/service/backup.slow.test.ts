@@ -23,7 +23,7 @@ test('--restore bootstraps a new cluster from a backup and is ignored once the n
     const { stdout, stderr } = await cli.run([...args, '--address', address]);
     return stdout + stderr;
   };
-  const acquire = (lock: string) => ['ask', 'acquire', JSON.stringify({ lock, owner: 'ann' })];
+  const acquire = (lock: string) => ['request', 'acquire', JSON.stringify({ lock, owner: 'ann' })];
   const source = await start();
   await runCli(source, ...acquire('a'));
   expect(await runCli(source, 'backup', '--out', 'saved')).toBe(
@@ -52,12 +52,12 @@ test('--restore bootstraps a new cluster from a backup and is ignored once the n
     join(cli.folder, 'new'),
   ];
   const restored = await start(...restoreArgs);
-  expect(await runCli(restored, 'ask', 'holders')).toBe('{"holders":{"a":"ann"}}\n');
+  expect(await runCli(restored, 'request', 'holders')).toBe('{"holders":{"a":"ann"}}\n');
   await runCli(restored, ...acquire('c'));
   await nodes.at(-1)?.end();
   const restarted = await start(...restoreArgs);
   expect(nodes.at(-1)?.stderr).toContain('n0 already has data, so --restore is ignored');
-  expect(await runCli(restarted, 'ask', 'holders')).toBe('{"holders":{"a":"ann","c":"ann"}}\n');
+  expect(await runCli(restarted, 'request', 'holders')).toBe('{"holders":{"a":"ann","c":"ann"}}\n');
 });
 
 test('a backup preserves a stored string that has the reserved number prefix', async () => {
@@ -76,7 +76,7 @@ test('a backup preserves a stored string that has the reserved number prefix', a
   nodes.push(node);
   const address = ['--address', await node.address()];
   const name = '\uE000number:9007199254740993';
-  await cli.run(['ask', 'add', JSON.stringify({ name: ` ${name}` }), ...address]);
+  await cli.run(['request', 'add', JSON.stringify({ name: ` ${name}` }), ...address]);
   await cli.run(['backup', '--out', 'names', ...address]);
   expect(readFileSync(join(cli.folder, 'names'), 'utf8')).toContain(JSON.stringify([name]));
 });

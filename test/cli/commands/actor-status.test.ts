@@ -87,12 +87,12 @@ test('describeActors counts the actors and lists the failed, waiting, and stuck 
   ]);
 });
 
-test('formatRejectedDeliveries lists rejected events with their reason and omits waiting events', async () => {
+test('formatRejectedDeliveries lists rejected events with their reason', async () => {
   const sent = { from: '42', to: { machine: 'depot', id: 'east' }, event: { type: 'reserve' } };
-  const events = [{ ...sent, status: 'waiting' }];
+  const events: object[] = [];
   const ask = async () => ({ events });
   expect(await formatRejectedDeliveries({ ask })).toBe('');
-  events.push({ ...sent, status: 'refused', problem: 'actor not found' } as never);
+  events.push({ ...sent, status: 'refused', problem: 'actor not found' });
   expect((await formatRejectedDeliveries({ ask })).split('\n').slice(1, -2)).toEqual([
     '42      reserve to depot east: actor not found',
   ]);

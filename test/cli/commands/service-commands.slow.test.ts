@@ -28,7 +28,7 @@ afterEach(() => void delete process.env['MAELSTATE_TOKEN']);
 test.each([
   [['status'], 'actors: 1 active'],
   [['status', RAW], `{"items":["${ESCAPED}"]}`],
-  [['ask', 'list'], `"id":"${ESCAPED}"`],
+  [['request', 'list'], `"id":"${ESCAPED}"`],
   [['retry'], 'Failed actors resumed: 0 of 0'],
   [['backup', '--out', 'backup'], 'cart-actors'],
   [['plan', join(import.meta.dirname, '../../support/actors/cart.ts')], 'Active cart actors: 1'],

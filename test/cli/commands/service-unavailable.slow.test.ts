@@ -31,7 +31,7 @@ test('status reports an unreachable service if a global option comes first', asy
   expect(await run(['--no-color', 'status', '--address', address])).toMatchObject({ status: 1 });
 });
 
-test.each([...commands, ['ask', ['list'], 1], ['retry', [], 1], ['member', ['add', 'n1'], 1]])(
+test.each([...commands, ['request', ['list'], 1], ['retry', [], 1], ['member', ['add', 'n1'], 1]])(
   '%s reports that NATS is down',
   async (name, args, status) => {
     const url = `nats://127.0.0.1:${await findFreePort()}`;

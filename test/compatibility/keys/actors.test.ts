@@ -94,7 +94,7 @@ beforeAll(async () => {
   const [orderDir, warehouseDir] = [join(folder, 'order'), join(folder, 'warehouse')];
   const warehouse = await serveWarehouse(serve, { dataDir: warehouseDir });
   cleanups.push(() => warehouse.close());
-  const options = { dataDir: orderDir, others: `warehouse=${await startProxy(warehouse)}` };
+  const options = { dataDir: orderDir, remotes: `warehouse=${await startProxy(warehouse)}` };
   const orders = await runOrderScenario(serve, options, () => disk.recordLog(orderDir));
   cleanups.push(() => orders.close());
   disk.recordLog(warehouseDir);

@@ -100,11 +100,6 @@ function playDivergence(): void {
     return { ...parseNodeArguments(counter, []), machine };
   });
   play(scenario, [...ELECT, ...repeat(20, ['once n1 write 1 1', 'settle', ...HEARTBEAT])]);
-
-  // A follower of an earlier release reports divergence without `repair`, and gets the whole state.
-  const body = { type: 'appended', term: 1, round: 1, success: true, matchIndex: 1, differs: true };
-  scenario.getActor('n0')?.send({ type: 'appended', src: 'n1', dest: 'n0', body });
-  play(scenario, ['pass n0 1', 'settle']);
 }
 
 /** Stores client sessions with a successful reply, an error reply, and a repeated request in a snapshot. */

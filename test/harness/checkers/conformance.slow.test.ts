@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from '@jest/globals';
 import { checkHistory } from '../../../src/harness/results/check-history.ts';
 import {
@@ -100,9 +100,9 @@ describe('check returns the same result for the EDN and JSON forms of a history'
   );
 
   it.each(isThorough ? titledTests : [...kinds.values()])('%s', (title, test) => {
-    const file = join(directory, `${title.replaceAll(/\W+/g, '-')}.edn.gz`);
+    const file = join(directory, `${title.replaceAll(/\W+/g, '-')}.edn`);
     const events = readFileSync(test.file, 'utf8').trimEnd().split('\n').map(parseExact);
-    writeFileSync(file, gzipSync(events.map((event) => eventToEdn(event as object)).join('\n')));
+    writeFileSync(file, events.map((event) => eventToEdn(event as object)).join('\n'));
     expect(check({ ...test, file })).toEqual(check(test));
   });
 });

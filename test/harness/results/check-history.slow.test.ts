@@ -10,7 +10,6 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
 import { afterAll, expect, it } from '@jest/globals';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../src/service/actors/actors-node.ts';
@@ -78,7 +77,6 @@ it.each([
 it.each([
   ['a line break', '\n'],
   ['an empty list', '[]'],
-  ['an empty archive', gzipSync('')],
 ])('%s is an unknown history', (_, contents) => {
   expect(checkText('lin-kv', contents)).toBe('unknown');
 });
@@ -103,15 +101,14 @@ const jsonLines = buildSequentialHistory([
   ['read', [0, null], 'ok', [0, 2]],
 ]).map((event) => JSON.stringify(event));
 
-it.each(['\r', '\r\n', '\r\r\n'])('the lines of a history can end with %j', (end) => {
+it.each(['\r\n', '\r\r\n'])('the lines of a history can end with %j', (end) => {
   expect(checkText('lin-kv', jsonLines.join(end) + end)).toBe(false);
 });
 
-it('an error names the line in a file with CR and CRLF line ends', () => {
+it('an error names the line in a file with CRLF line ends', () => {
   // The CRLF spans the first two chunks of the file.
-  const start = `${jsonLines[0]}\r${jsonLines[1]}`.padEnd(2 ** 16 - 1);
-  expect(() => checkText('lin-kv', `${start}\r\n{}`)).toThrow('line 3:');
-  expect(() => checkText('g-set', `${history.replaceAll('\n', '\r')}\r{}`)).toThrow('line 5:');
+  const start = jsonLines[0]!.padEnd(2 ** 16 - 1);
+  expect(() => checkText('lin-kv', `${start}\r\n{}`)).toThrow('line 2:');
 });
 
 it('a CR is white space in a file with LF line ends', () => {

@@ -16,22 +16,12 @@ function read(bytes: Uint8Array): string {
 
 /** Longer than one read chunk, so chunk boundaries split multibyte characters. */
 const text = `{"a": "é€😀"}\n${'x€😀\n'.repeat(20_000)}`;
-const utf16 = (bom: string, isBigEndian = false) => {
-  const bytes = Buffer.from(bom + text, 'utf16le');
-  return isBigEndian ? bytes.swap16() : bytes;
-};
 
 describe('readText', () => {
   it.each([
     ['UTF-8', Buffer.from(text)],
     ['UTF-8 with a BOM', Buffer.from(`\uFEFF${text}`)],
-    ['UTF-16LE with a BOM', utf16('\uFEFF')],
-    ['UTF-16BE with a BOM', utf16('\uFEFF', true)],
-    ['UTF-16LE without a BOM', utf16('')],
-    ['UTF-16BE without a BOM', utf16('', true)],
     ['CRLF line endings', Buffer.from(text.replaceAll('\n', '\r\n'))],
-    ['gzip', gzipSync(text)],
-    ['gzipped UTF-16', gzipSync(utf16('\uFEFF'))],
   ])('decodes %s', (_, bytes) => {
     expect(read(bytes) === text).toBe(true);
   });
@@ -39,16 +29,12 @@ describe('readText', () => {
   it('returns an empty string for an empty file', () => expect(read(Buffer.of())).toBe(''));
 
   it.each([
-    [
-      'Latin-1',
-      Buffer.from('{"a": "é"}', 'latin1'),
-      /not valid UTF-8 or UTF-16\. Save it as UTF-8/,
-    ],
-    ['a truncated character', Buffer.from('€').subarray(0, 2), /not valid UTF-8 or UTF-16/],
-    ['zstd', Buffer.from('28b52ffd00', 'hex'), /Decompress it first: zstd -d \/.*file$/],
-    ['truncated gzip', gzipSync(text).subarray(0, 99), /cannot be read: unexpected end of file/],
-  ])('rejects %s with an explanation', (_, bytes, reason) => {
-    expect(() => read(bytes)).toThrow(reason);
+    ['Latin-1', Buffer.from('{"a": "é"}', 'latin1')],
+    ['a truncated character', Buffer.from('€').subarray(0, 2)],
+    ['UTF-16', Buffer.from(`\uFEFF${text}`, 'utf16le')],
+    ['gzip', gzipSync(text)],
+  ])('rejects %s with an explanation', (_, bytes) => {
+    expect(() => read(bytes)).toThrow('is not UTF-8 text. Decompress it, or save it as UTF-8.');
   });
 
   it('rejects a missing file and a directory', () => {

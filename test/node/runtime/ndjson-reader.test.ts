@@ -41,8 +41,8 @@ describe('NdjsonReader', () => {
       problems: [],
     });
     const utf16Input = Buffer.from('\uFEFF{"a":1}\n{"a":2}\n', 'utf16le');
-    const { values, problems } = await readAll([utf16Input, '3\n']);
-    expect([values, problems]).toEqual([[3], Array(2).fill(expect.stringMatching(/UTF-16/))]);
+    const { values, problems } = await readAll([utf16Input]);
+    expect([values, problems[0]]).toEqual([[], expect.stringMatching(/UTF-16/)]);
   });
 
   it('ignores lines with invalid UTF-8, which would otherwise decode to the same string', async () => {

@@ -89,7 +89,7 @@ it('rejects the lock while another container holds it, and acquires it after tha
   const beforeTakeover = jest.fn();
   expect(acquire(beforeTakeover).isHeld()).toBe(true);
   expect(beforeTakeover).not.toHaveBeenCalled(); // the previous holder can no longer write
-  expect(readdirSync(directory)).toHaveLength(2); // the current lock file and the legacy lock file
+  expect(readdirSync(directory)).toHaveLength(1);
 });
 
 it('rejects a second lock in the same process and leaves no files after release', () => {
@@ -106,8 +106,6 @@ it('does not treat a copy of a locked directory as locked', () => {
   const copy = mkdtempSync(join(tmpdir(), 'copy-'));
   cpSync(directory, copy, { recursive: true });
   directory = copy;
-  // The copy includes the legacy lock file. Make it refer to another process.
-  for (const name of readdirSync(copy)) writeFileSync(join(copy, name), formatLegacyLock());
   const beforeTakeover = jest.fn();
   expect(acquire(beforeTakeover).isHeld()).toBe(true);
   expect(beforeTakeover).not.toHaveBeenCalled();
@@ -143,25 +141,6 @@ it('detects that another process took over the lock', () => {
   const lockFile = readdirSync(directory).find((name) => name.startsWith('lock-')) ?? '';
   renameSync(join(directory, lockFile), join(directory, 'aside'));
   expect(lock.isHeld()).toBe(false);
-});
-
-/** Returns the legacy lock file content for a running process (PID 1). */
-function formatLegacyLock(): string {
-  const stat = readFileSync('/proc/1/stat', 'latin1').split(') ')[1]?.split(' ');
-  return `1 ${stat?.[19]}`;
-}
-
-it('reads and writes the lock file of earlier releases', () => {
-  writeFileSync(join(directory, 'lock'), formatLegacyLock());
-  expect(acquire).toThrow('locked by process 1.');
-  writeFileSync(join(directory, 'lock'), '1 5');
-  const beforeTakeover = jest.fn();
-  acquire(beforeTakeover);
-  // The holder may still be running in another container.
-  expect(beforeTakeover).toHaveBeenCalledTimes(1);
-  expect(readFileSync(join(directory, 'lock'), 'utf8')).toMatch(
-    new RegExp(`^${process.pid} \\d+$`),
-  );
 });
 
 it('waitUntilUnlocked resolves when the holder exits or the directory does not exist', async () => {

@@ -97,15 +97,6 @@ it('restarts a repair when the leader changes', () => {
   expect(cluster.outcome('n1')).toEqual(repaired);
 });
 
-it('sends the whole state to a follower whose release does not support chunked repair', () => {
-  const cluster = new Cluster();
-  const body = { type: 'appended', term: 1, round: 1, success: true, matchIndex: 1, differs: true };
-  cluster.scenario.getActor('n0')?.send({ type: 'appended', src: 'n2', dest: 'n0', body });
-  cluster.play('pass n0 1');
-  const message = cluster.lines.find((line) => line.includes('install_snapshot'));
-  expect(message).toMatch(/replaces true.* state \["x+"\]/);
-});
-
 it('announces support for chunks when it rejects a message from an earlier term', () => {
   const cluster = new Cluster();
   cluster.play('ask n0 write 1 1', 'leave n0', 'deliver n0 n1', 'settle n1 n2', 'deliver n0 n2');

@@ -11,7 +11,7 @@ test.each<[string, object]>([
   ['The limits export is ignored', { limits: 2 }],
   ['The renamed export is ignored', { renamed: new Map() }],
   ['The strictErrors export is ignored', { strictErrors: 'true' }],
-  ['The redact (or hidden) export is not an array', { redact: 'card' }],
+  ['The redact export is not an array', { redact: 'card' }],
   ['The migrate export is async', { migrate: async () => {} }],
 ])('the service and plan warn "%s", and actors run', async (warning, module) => {
   const orders = startActors({ default: order, ...module });

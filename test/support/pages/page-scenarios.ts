@@ -132,7 +132,7 @@ export function createPageScenarios(cli: ReturnType<typeof createCliRunner>): Pa
     once('inspector', async () => {
       const command = `test -w broadcast --bin ${root}/bin/broadcast --node-count 10 --time-limit 2`;
       await cli.run([...command.split(' '), '--simulate', '--inspect']);
-      return readInspectorUrl(cli.start(['inspect', 'store/latest', '--port', '0']));
+      return readInspectorUrl(cli.start(['serve', 'store/latest', '--port', '0']));
     });
   /** Starts a service with both running and failed orders, and returns its address. */
   const startService = () =>

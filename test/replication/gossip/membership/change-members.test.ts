@@ -82,7 +82,7 @@ describe('a request that has the name of an internal event', () => {
   const names = Object.keys(machine.config.on!).filter((name) => !(name in protocol.specs));
 
   it('reaches its handler, which never gets the event', () => {
-    expect(names).toEqual(expect.arrayContaining(['leaving', 'link.stranded', 'disk.synced']));
+    expect(names).toEqual(expect.arrayContaining(['leaving', 'link.found', 'disk.synced']));
     const cluster = new GossipCluster(define(names), {
       nodeCount: 2,
       hasDisks: true,

@@ -19,13 +19,6 @@ test('a rejected heartbeat of an earlier term confirms no read', () => {
   expect(play('settle', ...depose, 'ask n0 read 1', 'settle')).toEqual(['n1 → c1 write_ok']);
 });
 
-test('a leader ignores the round that an earlier release echoes in a rejection', () => {
-  const { scenario, play } = startElectedCluster();
-  const body = { type: 'appended', term: 1, round: 99, success: false, matchIndex: 0, received: 0 };
-  scenario.getActor('n0')?.send({ type: body.type, src: 'n1', dest: 'n0', body });
-  expect(play('settle', ...depose, 'ask n0 read 1', 'settle')).toEqual(['n1 → c1 write_ok']);
-});
-
 test('a node that lost its disk serves a read only after it rejoins the current leader', () => {
   const { play, wipe } = startElectedCluster();
   play('ask n0 write 1 1', 'settle', ...depose, 'cut n1', 'heal n0');

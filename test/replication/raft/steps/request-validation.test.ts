@@ -46,7 +46,7 @@ function upgradeAll(next: ServiceNode) {
 }
 
 describe.each([
-  { fields: { dollars: 1 }, reply: 'error code 0', total: 0 },
+  { fields: { dollars: 1 }, reply: 'error code 12', total: 0 },
   { fields: { dollars: 1, cents: 100 }, reply: 'add_ok', total: 100 },
 ])('a request with $fields that was validated before a migration', ({ fields, reply, total }) => {
   test.each(['n0', 'n2'])('is validated again when %s applies the migration', (id) => {

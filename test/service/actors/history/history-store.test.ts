@@ -43,7 +43,7 @@ const order = setup({
 const start = (dataDir?: string, options: object = {}) => {
   const logged: string[] = [];
   const log = (text: string) => void logged.push(text);
-  const module = { default: order, hidden: ['card'] };
+  const module = { default: order, redact: ['card'] };
   return serve(module, { ...(dataDir && { dataDir }), log, ...options }).then((orders) => {
     const getHistory = async (id: string, query = ''): Promise<ActorHistory> => {
       const response = await orders.fetch(
