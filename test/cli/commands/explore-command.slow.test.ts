@@ -86,19 +86,6 @@ it('explore keeps an earlier summary if it ends without a result', async () => {
   ]);
 });
 
-it('explore suggests latency only if the services replied instantly', async () => {
-  const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
-  const { stdout } = await cli.run(
-    `explore -w g-counter --bin ${counter} --time-limit 2 --seed 1 --runs 2`.split(' '),
-  );
-  const command = /add\s+latency:\s+(.*)/.exec(stdout)?.[1] ?? '';
-  expect(command).toMatch(/ explore .*--latency 5/);
-  expect(await cli.runShell(command)).toMatchObject({
-    status: 0,
-    stdout: expect.not.stringContaining('instantly'),
-  });
-});
-
 it('explore counts the runs in which no restarted node received a request', async () => {
   const echo = join(import.meta.dirname, '../../../bin/echo');
   const flags = '--node-count 3 --time-limit 3 --rate 50 --nemesis kill --seed 1 --runs 2 --jobs 1';

@@ -199,24 +199,3 @@ it('a report in an older format keeps the result of the control run when it is r
   const [, packed = ''] = /id="report-data">([^<]+)/.exec(readLatest('report.html')) ?? [];
   expect(String(gunzipSync(Buffer.from(packed, 'base64')))).toContain('Without the kill of n0');
 });
-
-it('the warning about instant services prints a command with latency and the same files', async () => {
-  const warning = 'Services replied instantly';
-  const bin = join(root, 'machines/how-to/shared-counter.ts');
-  const first = await run(
-    `challenge 4 --bin ${bin} --simulate --time-limit 1 --seed 1 --schedule faults.json --operations adds.json`,
-  );
-  expect(first.stdout).toContain(warning);
-  expect(findTestCommand(first.stdout)).toEqual(
-    expect.arrayContaining(['faults.json', 'adds.json']),
-  );
-
-  const slower = await run(findTestCommand((await run('rerun')).stdout));
-  expect(slower.status).toBe(0);
-  expect(slower.stdout).not.toContain(warning);
-  expect(JSON.parse(readLatest('run.json')).options).toMatchObject({
-    latency: 5,
-    schedule,
-    operations,
-  });
-});

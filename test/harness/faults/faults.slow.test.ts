@@ -337,6 +337,7 @@ describe('a killed node', () => {
       rate: 30,
       latency: 50,
       latencyDist: 'exponential',
+      seed: 1,
     } as const;
     expect((await simulate(test)).valid).toBe(false);
     const { valid, results } = await simulate({ ...test, killWhen: 'replicated' });

@@ -38,11 +38,11 @@ describe('convertFailureToScenario', () => {
     const load = { workload: 'g-set', concurrency: 10, timeLimit: 10, seed: 1 };
     const options = completeOptions({ ...load, nemesis: ['partition'] });
     const { results } = await runSimulation({ options, program: sendOnceProgram });
-    expect(results.findings[0]?.evidence[0]?.value).toBe(4);
+    expect(results.findings[0]?.evidence[0]?.value).toBe(3);
     expect(await convertFailureToScenario(options, sendOnceProgram)).toEqual([
       'start 5 grid',
-      'ask n3 add 4',
-      'drop n3 n2',
+      'ask n1 add 3',
+      'drop n1 n2',
     ]);
   });
 
@@ -83,7 +83,7 @@ describe('convertFailureToScenario', () => {
     const service = { ...linKv.service, isRead: () => false, isStaleRead: isRead };
     const stale = { ...linKv.create({}), machine: fast(createRaftMachine(service)) };
     const load = { workload: 'lin-kv', concurrency: 6, rate: 100, latency: 10 };
-    const options = completeOptions({ ...load, nodeCount: 3, timeLimit: 2, seed: 3 });
+    const options = completeOptions({ ...load, nodeCount: 3, timeLimit: 2, seed: 1 });
     const choices = (await convertFailureToScenario(options, stale)) ?? [];
     expect(choices.length).toBeGreaterThan(0);
     expect(choices.length).toBeLessThanOrEqual(25);
@@ -95,7 +95,7 @@ describe('convertFailureToScenario', () => {
     const machine = fast(createRaftMachine(linKv.service).provide({ guards }));
     const raft = { ...linKv.create({}), machine, view };
     const nemesis = { nemesis: ['partition' as const], nemesisInterval: 1 };
-    const testOptions = { workload: 'lin-kv', nodeCount: 3, timeLimit: 3, seed: 2, ...nemesis };
+    const testOptions = { workload: 'lin-kv', nodeCount: 3, timeLimit: 3, seed: 229, ...nemesis };
     const options = completeOptions(testOptions);
     const choices = (await convertFailureToScenario(options, raft)) ?? [];
     expect(choices.length).toBeLessThanOrEqual(20);

@@ -1,5 +1,5 @@
 import type { EndpointId } from '../../../node/wire/message.ts';
-import type { HarnessClock } from '../time/clock.ts';
+import { type HarnessClock, NANOSECONDS_PER_MS } from '../time/clock.ts';
 import { PausableClock } from '../time/pausable-clock.ts';
 import type { Network } from '../network/network.ts';
 import { quote } from '../../../node/wire/quote.ts';
@@ -22,15 +22,24 @@ export class MaelstromServiceHost {
   /** The number of requests that arrived while their service was paused. */
   delayedRequestCount = 0;
 
-  constructor(network: Network, clock: HarnessClock, random: Random) {
+  /** @param maxTimeMs Each request waits for a random time up to this limit before it is served. */
+  constructor(network: Network, clock: HarnessClock, random: Random, maxTimeMs = 0) {
     for (const [name, createService] of Object.entries(maelstromServices)) {
       const service = createService(random.fork());
       this.#services.push(service);
       const serviceClock = new PausableClock(clock);
       this.#clocks.set(name, serviceClock);
+      let lastDueAt = 0;
+      const schedule = (serve: () => void) => {
+        if (maxTimeMs === 0) return serviceClock.whenRunning(serve);
+        // As in Maelstrom, a service handles its requests in the order of their arrival.
+        const now = clock.now();
+        lastDueAt = Math.max(lastDueAt, now + random.index(maxTimeMs * NANOSECONDS_PER_MS));
+        serviceClock.setTimeout(serve, (lastDueAt - now) / NANOSECONDS_PER_MS);
+      };
       network.attach(name, ({ src, body }) => {
         if (serviceClock.isPaused) this.delayedRequestCount++;
-        serviceClock.whenRunning(() => {
+        schedule(() => {
           const reply = service.serve(src, body);
           // Echo the request's `msg_id` regardless of its type, or `null` if it is missing.
           const in_reply_to = (body.msg_id ?? null) as number;

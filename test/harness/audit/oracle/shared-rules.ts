@@ -147,11 +147,6 @@ export const SHARED_RULES: Rule[] = [
     const most = count(facts.operations, ({ end }) => end <= timeLimit);
     return Number(rate) >= least / timeLimit - 0.051 && Number(rate) <= most / timeLimit + 0.051;
   }),
-  rule('Services replied instantly\\. To test for races, add latency:', ({ facts }) =>
-    getServerMessages(facts).every(
-      ({ src, sentAt, arrivals: [at = sentAt] }) => isNode(src) || at === sentAt,
-    ),
-  ),
   rule('NUMBER (?:– +NUMBER s|s onward) +(\\S+) +TEXT', ({ facts }, from, to, kind, text) =>
     facts.faults.some(
       (fault) =>

@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
 import {
-  buildMaelstromTopology,
   buildTopology,
   topologyNames,
 } from '../../../../src/harness/cluster/network/topologies.ts';
@@ -13,7 +12,7 @@ describe('buildTopology', () => {
     [
       'grid',
       5,
-      { n0: ['n1', 'n3'], n1: ['n0', 'n2', 'n4'], n2: ['n1'], n3: ['n0', 'n4'], n4: ['n1', 'n3'] },
+      { n0: ['n3', 'n1'], n1: ['n4', 'n2', 'n0'], n2: ['n1'], n3: ['n0', 'n4'], n4: ['n1', 'n3'] },
     ],
     ['tree2', 5, { n0: ['n1', 'n2'], n1: ['n0', 'n3', 'n4'], n2: ['n0'], n3: ['n1'], n4: ['n1'] }],
     ['tree3', 5, { n0: ['n1', 'n2', 'n3'], n1: ['n0', 'n4'], n2: ['n0'], n3: ['n0'], n4: ['n1'] }],
@@ -38,9 +37,7 @@ describe('buildTopology', () => {
       }
     },
   );
-});
 
-describe('buildMaelstromTopology', () => {
   // The output of Maelstrom 0.2.4's own functions.
   it.each([
     ['grid', 1, 'n0:'],
@@ -62,7 +59,7 @@ describe('buildMaelstromTopology', () => {
     ['tree3', 8, 'n0:n1,n2,n3 n1:n0,n4,n5,n6 n4:n1 n5:n1 n6:n1 n2:n0,n7 n7:n2 n3:n0'],
     ['tree4', 9, 'n2:n0 n5:n1 n8:n1 n6:n1 n1:n0,n5,n6,n7,n8 n4:n0 n0:n1,n2,n3,n4 n3:n0 n7:n1'],
   ] as const)('orders the %s topology of %d nodes as Maelstrom does', (name, count, expected) => {
-    const entries = Object.entries(buildMaelstromTopology(name, ids(count)));
+    const entries = Object.entries(buildTopology(name, ids(count)));
     expect(entries.map(([id, neighbors]) => `${id}:${neighbors}`).join(' ')).toBe(expected);
   });
 });

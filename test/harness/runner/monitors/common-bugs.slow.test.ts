@@ -167,7 +167,7 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
       yield* forwardAndWait(self, value);
       if (value > 20) self.values.splice(self.values.indexOf(value - 20), 1);
     }),
-    /^\d+ values were lost: .* n1 returned value 0 at 3\.05 s, but its reads from 3\.15 s on did not include the value\. In between, it received 3 "broadcast" messages /,
+    /^\d+ values were lost: .* n0 returned value 0 at 3\.27 s, but its reads from 3\.35 s on did not include the value\. In between, it received 4 "broadcast" messages /,
   ],
   [
     'serves reads from a local cache',
@@ -229,6 +229,7 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
       return value;
     }),
     /^n\d replied .*"read_ok".* from memory, without reading lin-kv after another node wrote to it$/,
+    { seed: 2 },
   ],
   [
     'assigns the same offsets as other nodes',
