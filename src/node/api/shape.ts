@@ -11,7 +11,7 @@ import {
 import { Check, Compile, Errors } from 'typebox/schema';
 import { ExactNumber } from '../wire/json/exact-json.ts';
 import { formatInexactNumberError, getByJsonPointer } from '../wire/json/json-value.ts';
-import { createFieldValidator, formatIssue, toTypeBoxFields } from './field-schemas.ts';
+import { createFieldValidator, formatIssue, refuseAsyncSchema, toTypeBoxFields } from './field-schemas.ts';
 
 /**
  * The schema of a message's payload: all body fields except `type`, `msg_id`, and `in_reply_to`.
@@ -87,7 +87,7 @@ export function createBodyValidator(
   headerSchemas: Record<string, TSchema>,
 ): BodyValidator {
   const headerFields = { type: Type.Literal(type), ...headerSchemas };
-  if (!isStandardSchema(shape)) return createPerFieldValidator(headerFields, shape, false);
+  if (!isStandardSchema(shape)) return createPerFieldValidator(type, headerFields, shape);
   const validateHeader = createTypeBoxValidator(Type.Object(headerFields));
   return (body) => {
     const checked = validateHeader(body);
@@ -95,29 +95,15 @@ export function createBodyValidator(
   };
 }
 
-/**
- * Creates the body validator for a one-way message, which accepts a value that fails its field's
- * Standard Schema. JSON can change a value that matched at the sender, and no error reply would tell
- * the sender that its message was lost. The host logs the mismatch.
- */
-export function createOneWayValidator(type: string, shape: Shape): BodyValidator {
-  const validateRequest = createBodyValidator(type, shape, {});
-  if (isStandardSchema(shape) || !createFieldValidator(shape)) return validateRequest;
-  const validate = createPerFieldValidator({ type: Type.Literal(type) }, shape, true);
-  // A sender that sets `msg_id` gets the error as a reply.
-  return (body) =>
-    (body as HeaderFields).msg_id === undefined ? validate(body) : validateRequest(body);
-}
-
 function createPerFieldValidator(
+  type: string,
   headerFields: TProperties,
   fields: TProperties,
-  isOneWay: boolean,
 ): BodyValidator {
   const validateBody = createTypeBoxValidator(
-    Type.Object({ ...headerFields, ...toTypeBoxFields(fields, isOneWay) }),
+    Type.Object({ ...headerFields, ...toTypeBoxFields(fields) }),
   );
-  const validateFields = createFieldValidator(fields, { isOneWay });
+  const validateFields = createFieldValidator(type, fields);
   if (!validateFields) return validateBody;
   return (body) => {
     const withDefaults = validateFields(body);
@@ -175,11 +161,7 @@ function validateWithStandardSchema(
 ): ValidationResult {
   const { type, msg_id, first_incomplete, repeated_after_ms, ...payload } = body as HeaderFields;
   const result = shape['~standard'].validate(payload);
-  if (result instanceof Promise) {
-    throw new TypeError(
-      `The schema for message type "${messageType}" is asynchronous. Use a synchronous schema, because messages are validated as they arrive.`,
-    );
-  }
+  if (result instanceof Promise) refuseAsyncSchema(`message type "${messageType}"`);
   if (result.issues) {
     const [issue] = result.issues;
     return issue ? formatIssue(issue) : INVALID_BODY_MESSAGE;

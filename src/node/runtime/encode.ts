@@ -1,3 +1,4 @@
+import { checkCollections } from '../wire/json/check-collections.ts';
 import { stringifyExact, stringifyLossless } from '../wire/json/exact-json.ts';
 import { memoizeByName } from '../wire/memoize-by-name.ts';
 import type { Message } from '../wire/message.ts';
@@ -12,14 +13,15 @@ interface Encoded {
  * are the common case, concatenating properties is faster than `JSON.stringify`.
  *
  * @param msgId If set, overrides the body's `msg_id`.
+ * @throws TypeError if the body contains a `bigint`, a cycle, a `Map`, or a `Set`.
  */
 export function encodeMessage(message: Message, msgId?: number): string {
   return encode(message, msgId, stringifyExact);
 }
 
 /**
- * Like `encodeMessage`, for a node of a service. Only a reply converts stored numbers, because other
- * messages replicate state, which must arrive unchanged.
+ * Like `encodeMessage`, for a node of a service. Only a reply converts stored numbers and refuses a
+ * `Map` or `Set`, because other messages replicate state that the service has already accepted.
  */
 export function encodeServiceMessage(message: Message, msgId?: number): string {
   const isReply = message.body.in_reply_to !== undefined;
@@ -44,6 +46,7 @@ function encode(
         ? encodeType(value)
         : encodeValue(value, stringify);
     if (text === undefined) continue; // omit the property, as `JSON.stringify` does
+    if (typeof value === 'object' && stringify === stringifyExact) checkCollections(body, value, text);
     line += encodeKey(key) + text;
     encodeKey = encodeNextKey;
   }

@@ -1,5 +1,6 @@
 import { constants } from 'node:buffer';
 import { isBoxedPrimitive } from 'node:util/types';
+import { checkCollections } from '../../node/wire/json/check-collections.ts';
 import { restoreNumbers } from '../../node/wire/json/exact-json.ts';
 
 /** The number of characters to collect before moving them out of the heap. */
@@ -15,7 +16,7 @@ const ENOUGH_PARTS = 64;
  * Returns the output of `stringifyExact` and a newline. A large body is serialized in parts and
  * returned as bytes, because one string would take several times its size on the heap.
  *
- * @throws The errors of `JSON.stringify`.
+ * @throws The errors of `JSON.stringify`, and a `TypeError` for a `Map` or `Set`.
  */
 export function encodeJsonBody(body: object): string | Buffer<ArrayBuffer> {
   const chunks: Buffer[] = [];
@@ -43,6 +44,7 @@ export function encodeJsonBody(body: object): string | Buffer<ArrayBuffer> {
     if (parts >= ENOUGH_PARTS || !isWorthSplitting(value)) {
       // The wrapper prevents a second call of `toJSON`.
       const json: string | undefined = JSON.stringify(isCustom ? { toJSON: () => value } : value);
+      checkCollections(body, value, json);
       if (json !== undefined) append(prefix + json);
       return json !== undefined;
     }
@@ -86,5 +88,5 @@ const { isRawJSON } = JSON as { isRawJSON?(this: void, value: unknown): boolean 
 /** Returns whether a value's JSON consists of its members, and one of them can be long. */
 function isWorthSplitting(value: unknown): value is Record<string, unknown> {
   if (Array.isArray(value)) return value.some((item) => typeof item !== 'number');
-  return isObject(value) && !isBoxedPrimitive(value) && !isRawJSON?.(value);
+  return isObject(value) && !(Symbol.toStringTag in value) && !isBoxedPrimitive(value) && !isRawJSON?.(value);
 }

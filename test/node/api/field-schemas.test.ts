@@ -49,6 +49,7 @@ const libraries = {
   Zod: {
     numbers: z.array(z.number()),
     optional: z.number().optional(),
+    nullable: z.number().nullable(),
     withDefault: z.number().default(1),
     anything: z.unknown(),
     date: z.date(),
@@ -59,6 +60,7 @@ const libraries = {
   Valibot: {
     numbers: v.array(v.number()),
     optional: v.optional(v.number()),
+    nullable: v.nullable(v.number()),
     withDefault: v.optional(v.number(), 1),
     anything: v.any(),
     date: v.date(),
@@ -69,6 +71,7 @@ const libraries = {
   ArkType: {
     numbers: type('number[]'),
     optional: type('number').optional(),
+    nullable: type('number | null'),
     withDefault: type('number').default(1),
     anything: type('unknown'),
     date: type('Date'),
@@ -90,17 +93,23 @@ describe.each(Object.entries(libraries))('a field with a schema from %s', (_, sc
     expect(receive(schemas.numbers, null, declare)).toEqual(rejection('/x '));
   });
 
-  it('causes one warning if one-way messages do not match, but they are still delivered', async () => {
-    const payloads = [[1], [1, Infinity], ['y']].map((x) => ({ x }));
-    expect(await sendMessages({ x: schemas.numbers, y: schemas.withDefault }, payloads)).toEqual({
-      received: [[1], [1, null], ['y']].map((x) => ({ x, y: 1 })),
-      logs: [expect.stringMatching(/"put" was delivered, but .*: \/x\/1 .*number/)],
-    });
+  it('drops a one-way message exactly if it rejects the same request', async () => {
+    const values = [undefined, null, 0, 'x', true, [1], ['y'], {}, new Date(0), Infinity];
+    const payloads = values.map((x) => ({ x }));
+    for (const schema of Object.values(schemas)) {
+      const outcomes = values.map((x) => receive(schema, x));
+      const { received, logs } = await sendMessages({ x: schema }, payloads);
+      expect(received).toEqual(outcomes.filter((outcome) => typeof outcome !== 'string'));
+      expect(logs).toHaveLength(values.length - received.length);
+    }
   });
 
-  it('can be undefined in a one-way message if it accepts any value', async () => {
-    const result = await sendMessages({ x: schemas.anything }, [{ x: undefined }]);
-    expect(result).toEqual({ received: [{}], logs: [] });
+  it('drops a one-way message that does not match, with a warning', async () => {
+    const payloads = [[1], [1, Infinity]].map((x) => ({ x }));
+    expect(await sendMessages({ x: schemas.numbers, y: schemas.withDefault }, payloads)).toEqual({
+      received: [{ x: [1], y: 1 }],
+      logs: [expect.stringMatching(/^put: \/x\/1 .*number.*ignoring this message/)],
+    });
   });
 
   it('gets its default in a one-way message', async () => {
@@ -119,15 +128,23 @@ describe.each(Object.entries(libraries))('a field with a schema from %s', (_, sc
     expect(receive(schemas[name], undefined)).toEqual(rejection('.*required properties x'));
   });
 
+  it('accepts only the JSON form of a date', () => {
+    const x = new Date(0).toJSON();
+    expect(receive(schemas.date, x)).toEqual({ x });
+    for (const other of ['soon', 0, {}, null])
+      expect(receive(schemas.date, other)).toEqual(rejection('/x '));
+  });
+
   it('accepts a date in a union', () => {
     const x = { at: new Date(0).toJSON() };
     expect(receive(schemas.dateOrNumber, x)).toEqual({ x });
     expect(receive(schemas.dateOrNumber, true)).toEqual(rejection('/x '));
   });
 
-  it('can be omitted or null if it is optional', () => {
+  it('is omitted if it is optional and null', () => {
     expect(receive(schemas.optional, undefined)).toStrictEqual({});
-    expect(receive(schemas.optional, null)).toEqual({ x: null });
+    expect(receive(schemas.optional, null)).toStrictEqual({});
+    expect(receive(schemas.nullable, null)).toEqual({ x: null });
     expect(receive(schemas.optional, 2)).toEqual({ x: 2 });
     expect(receive(schemas.optional, 'x')).toEqual(rejection('/x .*number'));
   });
@@ -153,22 +170,8 @@ describe.each(Object.entries(libraries))('a field with a schema from %s', (_, sc
   it('reaches the machine as it was sent', () => {
     const item = { id: ' a ', at: new Date(0).toJSON(), undeclared: true };
     expect(receive(schemas.item, item)).toEqual({ x: item });
-    expect(receive(schemas.item, { ...item, id: 1 })).toEqual(rejection('/x/id '));
+    expect(receive(schemas.item, { ...item, id: 1 })).toEqual(rejection('/x/(id|at) '));
     expect(receive(schemas.parsed, '5')).toEqual({ x: '5' });
-  });
-});
-
-it.each([
-  ['a nested undefined', z.object({ value: z.unknown() }), { value: undefined }, {}],
-  ['Infinity with Valibot', v.number(), Infinity, null],
-  ['Infinity with ArkType', type('number'), Infinity, null],
-  ['a class with toJSON', z.instanceof(URL), new URL('a:b'), 'a:b'],
-  ['a nested class with toJSON', v.array(v.instance(URL)), [new URL('a:b')], ['a:b']],
-])('a one-way message is delivered if JSON changes %s', async (_, schema, x, json) => {
-  expect((await schema['~standard'].validate(x)).issues).toBeUndefined();
-  expect(await sendMessages({ x: schema }, [{ x }])).toEqual({
-    received: [{ x: json }],
-    logs: [expect.stringContaining('"put" was delivered')],
   });
 });
 
@@ -181,10 +184,6 @@ it.each([
     received: [],
     logs: [expect.stringContaining('ignoring this message')],
   });
-});
-
-it('a one-way message is rejected if it has null for a number that cannot be infinite', async () => {
-  expect((await sendMessages({ x: z.number() }, [{ x: NaN }])).received).toEqual([]);
 });
 
 it("a field's schema that coerces does not let another type through", () => {
@@ -201,11 +200,13 @@ it("a field's default is JSON", () => {
 it("a field's default is not transformed", () => {
   const schema = z.string().default('a,b');
   const list = schema.transform((text) => text.split(','));
-  expect([undefined, null].map((x) => receive(list, x))).toStrictEqual([{}, { x: null }]);
+  expect([undefined, null].map((x) => receive(list, x))).toStrictEqual([{}, {}]);
 });
 
-it("a field accepts any value if its schema contains another library's", () => {
-  expect(receive(v.object({ data: Json as never }), { data: 1 })).toEqual({ x: { data: 1 } });
+it("a field is rejected if its schema contains another library's", () => {
+  for (const schema of [v.object({ data: Json as never }), z.object({ data: Json as never })])
+    expect(receive(schema, { data: 1 })).toEqual(rejection('/x is invalid: '));
+  expect(receive(z.array(Json as never), [1])).toEqual(rejection('.*use only one library'));
 });
 
 it('a field inside Type.Optional can be omitted', () => {
@@ -222,8 +223,11 @@ it('a payload with Standard Schema fields still validates its TypeBox fields and
   expect(send({ msg_id: 'x' })).toMatchObject({ text: expect.stringContaining('/msg_id') });
 });
 
-it("a message is rejected if a field's schema throws", () => {
-  const schema = v.pipe(v.string(), v.transform(JSON.parse));
+it.each([
+  ['Valibot', v.pipe(v.string(), v.transform(JSON.parse))],
+  ['Zod, which then returns a promise', z.string().transform((text) => JSON.parse(text))],
+])("a message is rejected if a field's schema throws in %s", (_, schema) => {
+  expect(receive(schema, '1')).toEqual({ x: '1' });
   expect(receive(schema, '{')).toEqual(rejection('/x is invalid: SyntaxError'));
 });
 
@@ -234,22 +238,16 @@ it("a request is rejected if a field's schema fails with an empty list of issues
   expect(receive(schema, 2)).toEqual(rejection('/x is invalid'));
 });
 
-const asyncSchema = v.pipeAsync(
-  v.optional(v.string()),
-  v.checkAsync(() => Promise.reject(new Error('down'))),
-);
+const fail = () => Promise.reject(new Error('down'));
 
-it('a field with an asynchronous schema is required, and accepts any value', () => {
-  expect(receive(asyncSchema, 1)).toEqual({ x: 1 });
-  expect(receive(asyncSchema, undefined)).toEqual(rejection('.*required properties x'));
-});
-
-it('a node warns once that it skips an asynchronous schema', async () => {
-  jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const schemas = defineProtocol({ put: message({ x: asyncSchema, y: z.string() }) });
-  const node = startNode(setup({ schemas }).createMachine({}), { nodeIds: ['n0', 'n1'] });
-  for (const x of ['a', 'b']) await node.tell({ type: 'put', x, y: '' });
-  expect(node.logs).toEqual([expect.stringMatching(/"x" of "put" isn't validated/)]);
+it.each([
+  ['Valibot', v.pipeAsync(v.string(), v.checkAsync(fail))],
+  ['Zod', z.string().refine(async () => false)],
+])('an asynchronous schema from %s fails the node, except in a reply', async (_, x) => {
+  await expect(sendMessages({ x }, [{ x: 'a' }])).rejects.toThrow(
+    'the field "x" of message type "put" is asynchronous',
+  );
+  expect(await sendReplies({ x }, ['a'])).toEqual({ sent: ['a'], logs: [] });
 });
 
 it('other schemas of a reply are only type-checked', async () => {

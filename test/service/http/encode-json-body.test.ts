@@ -34,7 +34,7 @@ const leaf = fc.oneof(
     Object('text'),
     Object(false),
     new Date(0),
-    new Map([[1, 2]]),
+    /a/,
     new Point(),
     Pair.of('a', 'b'),
     Uint8Array.of(1, 2),

@@ -78,8 +78,6 @@ async function simulateCounter({
 const everyNode = ({ nodeIds }: NodeInput) => nodeIds;
 
 it.each<[string, CounterVariant, string]>([
-  ['sends a Set', { encode: (deltas) => new Set(deltas) }, 'set or map'],
-  ['sends a nested Map', { encode: () => [{ byNode: new Map() }] }, 'set or map'],
   ['sends an empty object instead of an array', { encode: () => ({}) }, 'set or map'],
   ['sends only to itself', { sendTo: ({ nodeId }) => [nodeId] }, 'sent to self'],
   ['applies an add and also sends it to itself', { sendTo: everyNode }, 'sent to self'],
