@@ -11,7 +11,12 @@ import {
 import { Check, Compile, Errors } from 'typebox/schema';
 import { ExactNumber } from '../wire/json/exact-json.ts';
 import { formatInexactNumberError, getByJsonPointer } from '../wire/json/json-value.ts';
-import { createFieldValidator, formatIssue, refuseAsyncSchema, toTypeBoxFields } from './field-schemas.ts';
+import {
+  createFieldValidator,
+  formatIssue,
+  refuseAsyncSchema,
+  toTypeBoxFields,
+} from './field-schemas.ts';
 
 /**
  * The schema of a message's payload: all body fields except `type`, `msg_id`, and `in_reply_to`.

@@ -46,7 +46,8 @@ function encode(
         ? encodeType(value)
         : encodeValue(value, stringify);
     if (text === undefined) continue; // omit the property, as `JSON.stringify` does
-    if (typeof value === 'object' && stringify === stringifyExact) checkCollections(body, value, text);
+    if (typeof value === 'object' && stringify === stringifyExact)
+      checkCollections(body, value, text);
     line += encodeKey(key) + text;
     encodeKey = encodeNextKey;
   }

@@ -21,38 +21,46 @@ const MISSING: Record<ImplementationKind, { noun: string; consequence: string }>
 
 type Contents = { states: AnyStateNode[]; parts: MachinePart[] };
 
-const CHECKS = [
-  findMissingNames,
-  findUndefinedActions,
-  findUnknownKeys,
-  findOneShotTimers,
-  findAsyncCallbacks,
-];
-
-const warningsByRoot = new WeakMap<AnyStateMachine, readonly string[]>();
-/** The roots of simulated nodes are separate machines, but they can have the same children. */
-const analyses = new WeakMap<AnyStateMachine, { parts: MachinePart[]; results: string[][] }>();
-
-/** Describes the mistakes that XState accepts when it creates a machine or its child machines. */
-export function getMachineWarnings(root: AnyStateMachine): readonly string[] {
-  let warnings = warningsByRoot.get(root);
-  if (!warnings) {
-    const all = listMachines(root, undefined, (machine) => analyze(machine).parts).map(analyze);
-    warnings = [...new Set(CHECKS.flatMap((_, i) => all.flatMap(({ results }) => results[i]!)))];
-    warningsByRoot.set(root, warnings);
-  }
-  return warnings;
+/** The mistakes that XState accepts when it creates a machine. */
+interface MachineMistakes {
+  /** Code that doesn't run, or whose result is lost. A node doesn't start with any. */
+  errors: readonly string[];
+  /** Code that runs, but probably not as intended. */
+  warnings: readonly string[];
 }
+
+const ERROR_CHECKS = [findMissingNames, findUndefinedActions, findUnknownKeys, findAsyncCallbacks];
+
+const mistakesByRoot = new WeakMap<AnyStateMachine, MachineMistakes>();
+/** The roots of simulated nodes are separate machines, but they can have the same children. */
+const analyses = new WeakMap<AnyStateMachine, MachineMistakes & { parts: MachinePart[] }>();
+
+/** Describes the mistakes in a machine and its child machines. */
+export function findMachineMistakes(root: AnyStateMachine): MachineMistakes {
+  let mistakes = mistakesByRoot.get(root);
+  if (!mistakes) {
+    const all = listMachines(root, undefined, (machine) => analyze(machine).parts).map(analyze);
+    const collect = (kind: keyof MachineMistakes) => [...new Set(all.flatMap((one) => one[kind]))];
+    mistakes = { errors: collect('errors'), warnings: collect('warnings') };
+    mistakesByRoot.set(root, mistakes);
+  }
+  return mistakes;
+}
+
+/** Returns every mistake, for durable actors, which only log them. */
+export const getMachineWarnings = (root: AnyStateMachine): string[] =>
+  Object.values(findMachineMistakes(root)).flat();
 
 function analyze(machine: AnyStateMachine) {
   if (!analyses.has(machine)) {
     const contents = { states: listStates(machine.root), parts: listParts(machine) };
-    analyses.set(machine, { ...contents, results: CHECKS.map((check) => check(contents)) });
+    const errors = ERROR_CHECKS.flatMap((check) => check(contents));
+    analyses.set(machine, { parts: contents.parts, errors, warnings: findOneShotTimers(contents) });
   }
   return analyses.get(machine)!;
 }
 
-/** Returns one warning for each name, with the first state that uses the name. */
+/** Returns one message for each name, with the first state that uses the name. */
 function findMissingNames({ parts }: Contents): string[] {
   const warnings = new Map<string, string>();
   for (const { kind, name, implementation, state } of parts) {

@@ -31,6 +31,8 @@ export interface InterpreterScope {
    * `assign`, which has no effect there.
    */
   actionExecutor(action: {
+    /** The action's name. The fast interpreter sets it only if there is no implementation. */
+    type?: string | undefined;
     info: ActionArgs;
     params: unknown;
     exec: ActionFunction | undefined;

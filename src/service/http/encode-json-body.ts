@@ -88,5 +88,10 @@ const { isRawJSON } = JSON as { isRawJSON?(this: void, value: unknown): boolean 
 /** Returns whether a value's JSON consists of its members, and one of them can be long. */
 function isWorthSplitting(value: unknown): value is Record<string, unknown> {
   if (Array.isArray(value)) return value.some((item) => typeof item !== 'number');
-  return isObject(value) && !(Symbol.toStringTag in value) && !isBoxedPrimitive(value) && !isRawJSON?.(value);
+  return (
+    isObject(value) &&
+    !(Symbol.toStringTag in value) &&
+    !isBoxedPrimitive(value) &&
+    !isRawJSON?.(value)
+  );
 }

@@ -9,8 +9,6 @@ interface Mistake {
   edits: Edit[];
   /** Strings that every tool must show. */
   shows: string[];
-  /** Whether the node still works, so that every tool must pass it, even with `--strict`. */
-  passes?: boolean;
   /** The commands to run. Default: all commands, and the functions of `maelstate/testing`. */
   tools?: string[];
 }
@@ -21,7 +19,8 @@ const causes: Mistake[] = [
     name: 'a crash in a child actor, beside a warning',
     edits: [
       ['ticker.ts', 'event.counts', 'event.body.counts'],
-      ['counter.ts', "['count',", "['cuont',"],
+      ['counter.ts', "['count',", "[emit({ type: 'cuont' }), 'count',"],
+      ['counter.ts', 'import { assign,', 'import { assign, emit,'],
     ],
     shows: ['child actor "ticker"', "(reading 'counts')", 'ticker.ts:4', '"cuont"'],
   },
@@ -58,10 +57,15 @@ const causes: Mistake[] = [
     tools: ['verify'],
   },
   {
-    name: 'a harmless action that returns assign()',
+    name: 'an action that returns assign()',
     edits: [['ticker.ts', "id: 'ticker',", "id: 'ticker', entry: () => assign({ round: 0 }),"]],
     shows: ['in machine "ticker" returns assign(…)'],
-    passes: true,
+  },
+  {
+    name: 'a misspelled action',
+    edits: [['counter.ts', "['count',", "['cuont',"]],
+    shows: ['Action "cuont" is not implemented'],
+    tools: ['test', 'verify'],
   },
   {
     name: 'a misspelled request handler',
@@ -106,7 +110,7 @@ const variants: Mistake[] = [
   {
     name: 'a misspelled delay',
     edits: [['ticker.ts', 'after: { period', 'after: { periode']],
-    shows: ['Delay "periode" is not a number'],
+    shows: ['Delay "periode" is not implemented'],
     tools: ['simulate'],
   },
   {
@@ -152,7 +156,7 @@ it.each(some([...causes, ...variants], causes.length))(
     const outputs = Object.entries(await runTools(mistake));
     const wrong = outputs.filter(
       ([, { passes, text }]) =>
-        passes !== (mistake.passes ?? false) ||
+        passes ||
         MISLEADING.test(text) ||
         !mistake.shows.every((expected) => text.includes(expected)),
     );

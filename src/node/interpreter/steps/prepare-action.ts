@@ -14,13 +14,12 @@ import {
 /** Resolves an action from a machine config or from `enqueue` to its executable form. */
 export function prepareAction(action: Action, machine: AnyStateMachine): PreparedAction {
   if (action === undefined || action === null) return new MissingActionStep(action);
+  const name = typeof action === 'string' ? action : (action as { type: string }).type;
   const implementation =
-    typeof action === 'function'
-      ? action
-      : getImplementations(machine).actions[typeof action === 'string' ? action : action.type];
+    typeof action === 'function' ? action : getImplementations(machine).actions[name];
   const paramsSource = typeof action === 'object' && 'params' in action ? action : undefined;
-  if (!implementation || !('resolve' in implementation))
-    return new CustomStep(implementation, paramsSource);
+  if (!implementation) return new CustomStep(undefined, paramsSource, name);
+  if (!('resolve' in implementation)) return new CustomStep(implementation, paramsSource);
   const builtin = implementation as ActionFunction & BuiltinAction;
   if (builtin.type === ASSIGN) return new AssignStep(builtin as never, paramsSource);
   if (builtin.type === ENQUEUE_ACTIONS) return new EnqueueStep(builtin as never, paramsSource);
@@ -54,15 +53,22 @@ class MissingActionStep implements PreparedAction {
 class CustomStep implements PreparedAction {
   readonly #execute: ActionFunction | undefined;
   readonly #paramsSource: ParamsSource;
+  readonly #missingName: string | undefined;
 
-  constructor(execute: ActionFunction | undefined, paramsSource: ParamsSource) {
+  constructor(
+    execute: ActionFunction | undefined,
+    paramsSource: ParamsSource,
+    missingName?: string,
+  ) {
     this.#execute = execute;
+    this.#missingName = missingName;
     this.#paramsSource = paramsSource;
   }
 
   run(stepContext: StepContext): void {
     const info = stepContext.args();
     stepContext.scope.actionExecutor({
+      type: this.#missingName,
       info,
       params: resolveParams(this.#paramsSource, stepContext),
       exec: this.#execute,

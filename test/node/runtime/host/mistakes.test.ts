@@ -1,6 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
 import { simulate, verify } from 'maelstate/testing';
-import { type AnyStateMachine, assign, createMachine, emit, raise, sendTo, setup } from 'xstate';
+import {
+  type AnyStateMachine,
+  assign,
+  createMachine,
+  emit,
+  enqueueActions,
+  raise,
+  sendTo,
+  setup,
+} from 'xstate';
 import { fast } from '../../../../src/fast.ts';
 import {
   defineProtocol,
@@ -44,7 +53,7 @@ describe.each([
     });
     const init = { type: 'init', msg_id: 1, node_id: 'n0', node_ids: ['n0', 'n1'] };
     for (const next of [init, body, body]) host.receive({ src: 'n1', dest: 'n0', body: next });
-    return { ...seen, sent: seen.sent.slice(1) };
+    return { ...seen, sent: seen.sent.slice(1), hasStarted: seen.sent.length > 0 };
   }
   const onGo = (...actions: unknown[]) => ({ on: { go: { actions } } });
 
@@ -74,20 +83,56 @@ describe.each([
 
   it('accepts a set of destinations, and a wrong reply() that never runs', () => {
     const on = { gossip: { actions: send(new Set(['n1'])) }, go: { actions: reply({} as never) } };
-    const { sent, ...problems } = run({ on }, { type: 'gossip' });
-    expect([sent.length, problems]).toEqual([2, { warnings: [], failures: [] }]);
+    const { sent, warnings, failures } = run({ on }, { type: 'gossip' });
+    expect([sent.length, warnings, failures]).toEqual([2, [], []]);
   });
 
   it.each([
-    ['Action "store" in machine "m" returns assign(…)', onGo('store')],
+    ['Action "store" in machine "m" returns assign(…)', onGo(reply(), 'store')],
     ['for "go" in machine "m" returns reply(…)', onGo(reply)],
-    ['returns raise(…)', onGo(() => [raise({ type: 'x' })])],
+    ['returns raise(…)', onGo(() => [raise({ type: 'x' })], reply())],
     ['returns emit(…)', { entry: () => send('n1') }],
     [
       '"child" returns emit',
       { invoke: { src: createMachine({ id: 'child', entry: () => send('n1') }) } },
     ],
+    [
+      'Action "stroe" in machine "m" is not implemented',
+      onGo(
+        reply(),
+        enqueueActions(({ enqueue }) => enqueue('stroe' as never)),
+      ),
+    ],
+  ])('fails the node instead of ignoring an action: %s', (text, config) => {
+    expect(run(config)).toMatchObject({ sent: [], failures: [expect.stringContaining(text)] });
+  });
+
+  it.each([
+    ['Action "stroe" is not implemented', onGo('stroe', reply())],
+    ['Guard "isOpen" is not implemented', { on: { gossip: { guard: 'isOpen' } } }],
+    ['Delay "later" is not implemented', { after: { later: {} } }],
+    [
+      'Actor "worker" is not implemented',
+      { invoke: { src: createMachine({ invoke: { src: 'worker' } }) } },
+    ],
+    ['contains undefined', onGo(undefined, reply())],
+    ['Rename "cond" to "guard"', { on: { go: { cond: () => false, actions: reply() } } }],
+    ['as a guard', { on: { go: { guard: async () => false, actions: reply() } } }],
+    [
+      'in assign()',
+      onGo(
+        assign(async () => ({})),
+        reply(),
+      ),
+    ],
+  ])('does not start a machine with code that XState would ignore: %s', (text, config) => {
+    const failures = [expect.stringContaining(text)];
+    expect(run(config)).toMatchObject({ hasStarted: false, warnings: [], failures });
+  });
+
+  it.each([
     ['unknown type "sned"', onGo(emit({ type: 'sned' }))],
+    ['fires only once', { initial: 'up', states: { up: { after: { 5: 'up' } } } }],
   ])('warns once: %s', (text, config) => {
     expect(run(config)).toMatchObject({ warnings: [expect.stringContaining(text)], failures: [] });
   });

@@ -1,36 +1,37 @@
 import type { AnyActor } from 'xstate';
+import { quote } from '../wire/quote.ts';
 import { isStateMachine } from './internals.ts';
 import { getImplementations, getInterpreterScope } from './interpreter-internals.ts';
 
-/** A built-in action that a custom action returned. XState ignores the results of actions. */
-export interface ReturnedAction {
-  machineId: string;
-  /** The name of the custom action, or `undefined` if it is inline. */
-  name: string | undefined;
-  eventType: string;
-  /** The function that created the built-in action, such as `assign`. */
-  creator: string;
-}
-
-/** Reports the built-in actions that an actor's custom actions return. Call it before any action. */
-export function watchReturnedActions(
-  actor: AnyActor,
-  onReturned: (returned: ReturnedAction) => void,
-): void {
+/**
+ * Makes an actor throw where XState would ignore an action: if `enqueue` names an action that has no
+ * implementation, or if a custom action returns a built-in action. Call it before any action runs.
+ */
+export function refuseIgnoredActions(actor: AnyActor): void {
   const { logic } = actor;
   if (!isStateMachine(logic)) return;
   const scope = getInterpreterScope(actor);
   const { actionExecutor: execute } = scope;
   scope.actionExecutor = (action) => {
-    const { exec, type } = action as typeof action & { type?: string };
-    if (!exec || type?.startsWith('xstate.')) return execute(action);
+    const { exec, type } = action;
+    if (!exec) {
+      throw new TypeError(
+        `Action ${quote(type)} in machine "${logic.id}" is not implemented. Correct the name, or define it in setup({ actions }).`,
+      );
+    }
+    if (type?.startsWith('xstate.')) return execute(action);
     action.exec = (info, params) => {
       const result: unknown = exec.call(action, info, params);
       const creator = getCreatorName(Array.isArray(result) ? result[0] : result);
       if (creator === undefined) return;
       const { actions } = getImplementations(logic);
       const name = Object.keys(actions).find((key) => actions[key] === exec);
-      onReturned({ machineId: logic.id, name, eventType: info.event.type, creator });
+      const subject = name
+        ? `Action ${quote(name)}`
+        : `An inline action for ${quote(info.event.type)}`;
+      throw new TypeError(
+        `${subject} in machine "${logic.id}" returns ${creator}(…), which never runs. Use ${creator}(…) itself as the action, or use enqueueActions.`,
+      );
     };
     execute(action);
   };
