@@ -1,7 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { defineProtocol, Json, type NodeInput, recordOf, reply, request, Type } from 'maelstate';
 import { simulate, startNode } from 'maelstate/testing';
-import { type AnyStateMachine, setup } from 'xstate';
+import { type AnyStateMachine, setup, SimulatedClock } from 'xstate';
+import { toNodeDefinition } from '../../../src/node/api/define-node.ts';
+import { NodeHost } from '../../../src/node/runtime/host/node-host.ts';
 
 const protocol = defineProtocol({
   topology: request({ topology: recordOf(Type.Array(Type.String())) }),
@@ -64,6 +66,34 @@ describe('a context that is mutated in place', () => {
     await expect(node.ask({ type: 'read' })).rejects.toThrow(
       /"silent" contains an instance of Messages.*context: \(\) => \(\{/,
     );
+  });
+});
+
+describe('an object in a literal context', () => {
+  const open = { label: 'open' };
+  const closed = Object.freeze({ label: 'closed', since: new URL('a:b') });
+  const machine = createSilentNode(Object.freeze({ open, again: open, closed }));
+
+  it('keeps its identity in a node that has its own module', () => {
+    const host = new NodeHost(toNodeDefinition(machine)!.create({}), {
+      clock: new SimulatedClock(),
+      now: () => 0,
+      generateSeed: () => 0,
+      soon() {},
+      send() {},
+      log() {},
+      onEnd() {},
+    });
+    const body = { type: 'init', msg_id: 1, node_id: 'n0', node_ids: ['n0'] };
+    host.receive({ src: 'c0', dest: 'n0', body });
+    expect(host.actor!.getSnapshot().context.open).toBe(open);
+  });
+
+  it('is copied once for a node that shares its module, unless it is frozen', () => {
+    const { context } = startNode(machine).snapshot;
+    expect(context['open']).not.toBe(open);
+    expect(context['again']).toBe(context['open']);
+    expect(context['closed']).toBe(closed);
   });
 });
 

@@ -169,10 +169,31 @@ it.each([
     onSynced: () => {},
     onFailed: () => {},
   });
-  committer.write({ type: 'disk.snapshot', snapshot: snapshot as never, isSummary: true });
+  committer.write({
+    type: 'disk.snapshot',
+    snapshot: snapshot as never,
+    isSummary: true,
+    isImmutable: true,
+  });
   committer.onceErased(() => steps.push('stopped'));
   await new Promise(setImmediate);
   scheduled[0]!();
   await new Promise(setImmediate);
   expect(steps).toEqual(waits ? ['compacted', 'stopped'] : ['stopped', 'compacted']);
+});
+
+it('Committer compacts a summary as it was emitted, although the node then modifies it', () => {
+  const compacted: unknown[] = [];
+  const scheduled: (() => void)[] = [];
+  const committer = new Committer({
+    store: { compact: async ({ snapshot }) => void compacted.push(snapshot) } as Store,
+    soon: (callback) => scheduled.push(callback),
+    onSynced: () => {},
+    onFailed: () => {},
+  });
+  const items = [1];
+  committer.write({ type: 'disk.snapshot', snapshot: { items }, isSummary: true });
+  items.push(2);
+  scheduled[0]!();
+  expect(compacted).toEqual([{ items: [1] }]);
 });

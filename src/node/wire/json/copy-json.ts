@@ -17,6 +17,28 @@ export function copyMessageBody<T extends object>(body: T): T {
   return copy(body, '', MAX_DEPTH, body) as T;
 }
 
+/**
+ * Returns a value whose JSON stays as it is now. It shares the deeply frozen parts of the original,
+ * and the parts that serialize themselves lazily for `jsonPieces`.
+ */
+export function copyUnfrozenJson<T>(value: T): T {
+  if (typeof value !== 'object' || value === null || 'toJsonPieces' in value) return value;
+  const isArray = Array.isArray(value);
+  const isPlain = isArray || Object.getPrototypeOf(value) === Object.prototype;
+  if (!isPlain || hasToJson(value)) return copyJson(value);
+  const source = value as Record<PropertyKey, unknown>;
+  const clone = () => (isArray ? [...value] : { ...source }) as typeof source;
+  let result = Object.isFrozen(source) ? source : clone();
+  for (const key of isArray ? value.keys() : Object.keys(source)) {
+    const item = result[key];
+    const copied = copyUnfrozenJson(item);
+    if (Object.is(copied, item)) continue;
+    if (result === source) result = clone();
+    result[key] = copied;
+  }
+  return result as T;
+}
+
 /** @param body The message body that contains the value, if there is one. */
 function copy(value: unknown, key: string | number, depth: number, body?: object): unknown {
   if (typeof value === 'string' || typeof value === 'boolean') return value;

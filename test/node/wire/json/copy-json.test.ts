@@ -1,5 +1,9 @@
 import { expect, it } from '@jest/globals';
-import { copyJson, copyMessageBody } from '../../../../src/node/wire/json/copy-json.ts';
+import {
+  copyJson,
+  copyMessageBody,
+  copyUnfrozenJson,
+} from '../../../../src/node/wire/json/copy-json.ts';
 import fc from '../../../support/fast-check.ts';
 
 class SerializableSet {
@@ -62,4 +66,30 @@ it('copyMessageBody names a Set, which copyJson turns into an empty object', () 
   const body = { empty: {}, items: [1, { tags: new Set(['red']) }] };
   expect(copyJson(body)).toEqual({ empty: {}, items: [1, { tags: {} }] });
   expect(() => copyMessageBody(body)).toThrow('contains a Set at /items/1/tags');
+});
+
+const listObjects = (value: unknown): any[] =>
+  Object(value) === value ? [value, ...Object.values(value as object).flatMap(listObjects)] : [];
+
+/** Returns whether a copy keeps its JSON after every unfrozen object of the original is modified. */
+const survivesChanges = (copy: typeof copyUnfrozenJson) =>
+  fc.property(fc.jsonValue(), fc.infiniteStream(fc.boolean()), (json, freezes) => {
+    const value = [copyJson(json), new Date(0)];
+    const objects = listObjects(value);
+    for (const object of objects) if (freezes.next().value) Object.freeze(object);
+    const [before, copied] = [JSON.stringify(value), copy(value)];
+    for (const object of objects) Reflect.set(object, object.length ?? 'added', 1);
+    (value[1] as Date).setTime(1);
+    return JSON.stringify(copied) === before;
+  });
+
+it('copyUnfrozenJson returns a value that no later change reaches', () => {
+  fc.assert(survivesChanges(copyUnfrozenJson));
+  const trustsFrozenTop = <T>(value: T) => (Object.isFrozen(value) ? value : copyJson(value));
+  expect(fc.check(survivesChanges(trustsFrozenTop)).failed).toBe(true);
+});
+
+it('copyUnfrozenJson shares a deeply frozen part', () => {
+  const frozen = Object.freeze({ items: Object.freeze([1]) });
+  expect(copyUnfrozenJson({ frozen }).frozen).toBe(frozen);
 });
