@@ -62,14 +62,18 @@ test('serve rejects two keys that match the data of a standalone machine until i
   await shop.close();
 });
 
-test('serve warns that two keys for one machine share the data that it wrote alone', async () => {
-  const logs: string[] = [];
-  const options = { ...createOptions(), log: (text: string) => logs.push(text) };
+test('serve rejects two keys for one machine that wrote its data alone', async () => {
+  const options = createOptions();
   await (await serve(cart, options)).close();
-  await (
-    await serve({ basket: cart.provide({}), trolley: { default: cart }, cart }, options)
-  ).close();
-  expect(logs).toContainEqual(expect.stringContaining('share all their data'));
+  await expect(serve({ basket: cart, cart }, options)).rejects.toThrow(
+    'could belong to "basket" or "cart"',
+  );
+});
+
+test('serve rejects two keys that name the same directory', async () => {
+  await expect(serve({ cart, './cart/': cart }, createOptions())).rejects.toThrow(
+    '"cart" and "./cart/" would share',
+  );
 });
 
 test('serve rejects a standalone machine if it previously ran under a key', async () => {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { request, Type } from 'maelstate';
-import { counter, defineReplicated } from 'maelstate/gossip';
 import { defineService, VersionedMap } from 'maelstate/raft';
 import { serve } from 'maelstate/service';
 import pg from 'pg';
@@ -96,16 +95,6 @@ const refusals: Refusal[] = [
     on: [refused('VersionedMap at state.shop.items'), 1],
   },
   {
-    trigger: 'MAELSTATE_SEED',
-    run(option, deploy) {
-      process.env['MAELSTATE_SEED'] = '1';
-      return tryDefinition(deploy, () => defineTimes(option));
-    },
-    off: ['ok', 1],
-    on: [refused('MAELSTATE_SEED'), 1],
-    isSilent: true,
-  },
-  {
     trigger: 'a migrate function',
     run: (option, deploy) => tryModule(deploy, { ...option, default: tally, migrate: () => ({}) }),
     off: ['ok', 1],
@@ -119,12 +108,6 @@ const refusals: Refusal[] = [
     on: [refused('is not an array'), 1],
   },
   {
-    trigger: 'two keys that share a directory',
-    run: (option, deploy) => tryModule(deploy, { a: tally, b: { ...option, default: tally } }),
-    off: ['ok', 1],
-    on: [refused('could belong to "a" or "b"'), 1],
-  },
-  {
     trigger: 'a schema that outputs a Date',
     async run(option, deploy) {
       const times = defineTimes(option, (at) => at.getTime(), z.object({ at: z.coerce.date() }));
@@ -133,24 +116,6 @@ const refusals: Refusal[] = [
     },
     off: ['ok', 0],
     on: [refused("isn't JSON (Date)"), 0],
-  },
-  {
-    trigger: 'an async gossip handler',
-    async run(option, deploy) {
-      const likes = defineReplicated({
-        ...option,
-        requests: { like: request({}), get: request({}, { count: Type.Number() }) },
-        value: counter,
-        answer: {
-          like: (async () => ({ change: 1, reply: {} })) as never,
-          get: (count) => ({ reply: { count } }),
-        },
-      });
-      const outcome = await getOutcome(async () => (await deploy(likes)).like());
-      return [outcome, (await (await deploy(likes)).get()).count];
-    },
-    off: ['ok', 0],
-    on: [refused('like'), 0],
   },
   {
     trigger: 'a state that gains a Date',
@@ -227,7 +192,6 @@ describe.each(refusals)('with $trigger', ({ run, off, on, isSilent }) => {
     };
   };
   afterEach(async () => {
-    delete process.env['MAELSTATE_SEED'];
     await service?.close();
   });
 
