@@ -201,7 +201,7 @@ test.each([
 });
 
 test('serve() explains how to fix a machine module that has no default export', async () => {
-  const module = { cart, hidden: ['card'] };
+  const module = { cart, redact: ['card'] };
   // @ts-expect-error: Property 'default' is missing
   await expect(serve(module, quiet)).rejects.toThrow('make the machine its default export');
 });
