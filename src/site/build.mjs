@@ -72,7 +72,7 @@ async function buildExampleReport() {
   for (const name of ['bin', 'machines']) symlinkSync(join(root, name), join(runDirectory, name));
   const maelstate = (...args) => runMaelstate(runDirectory, args);
   const node = 'machines/simple-gossip/simple-gossip.ts';
-  const testOptions = '--simulate --time-limit 20 --rate 100 --nemesis kill --seed 5';
+  const testOptions = '--simulate --time-limit 20 --rate 100 --nemesis kill --seed 2';
   const { code } = await maelstate(
     'test',
     '-w',

@@ -117,7 +117,7 @@ describeWithBrowser('documentation site', () => {
     await page.getByRole('link', { name: 'See the report of a failed test' }).click();
     await page.getByRole('heading', { name: 'Invalid broadcast' }).waitFor();
     expect(await page.locator('.reason').textContent()).toMatch(
-      /^A value was lost: 90. Value 90 never reached n1.*: only n0 had the value, and it was killed at/,
+      /^4 values were lost: 195, .* Value 195 never reached n1.*: only n0 had the value, and it was killed at/,
     );
     await page.locator('header').getByRole('link', { name: 'Step through it' }).click();
     await page.getByRole('button', { name: /^n0/ }).waitFor();
