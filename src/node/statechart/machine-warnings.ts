@@ -13,7 +13,7 @@ import {
 
 /** What XState does with a name that has no implementation. */
 const MISSING: Record<ImplementationKind, { noun: string; consequence: string }> = {
-  actions: { noun: 'Action', consequence: 'it is ignored' },
+  actions: { noun: 'Action', consequence: 'XState ignores it' },
   guards: { noun: 'Guard', consequence: 'evaluating it throws an error' },
   delays: { noun: 'Delay', consequence: 'its event is sent immediately' },
   actors: { noun: 'Actor', consequence: 'it cannot start' },

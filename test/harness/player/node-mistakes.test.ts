@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { setup } from 'xstate';
+import { emit, setup } from 'xstate';
 import { Playback } from '../../../src/harness/player/playback.ts';
 import { predictFailure } from '../../../src/harness/player/predict-failure.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
@@ -13,8 +13,11 @@ function createTarget(entry: unknown) {
 }
 
 it('the player shows a warning from startup once, in every frame', async () => {
-  const frames = await new Playback(createTarget('stroe')).getFrames(['start 2', 'kill n0']);
-  const expected = { warnings: [expect.stringContaining('"stroe"')] };
+  const frames = await new Playback(createTarget(emit({ type: 'sned' }))).getFrames([
+    'start 2',
+    'kill n0',
+  ]);
+  const expected = { warnings: [expect.stringContaining('"sned"')] };
   expect(frames).toMatchObject([expected, expected]);
 });
 
