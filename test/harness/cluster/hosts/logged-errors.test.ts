@@ -126,6 +126,24 @@ it.each([
   },
 );
 
+it.each([
+  'During handling of the above exception, another exception occurred:',
+  'The above exception was the direct cause of the following exception:',
+])('parseLoggedErrors skips a Python exception that is followed by "%s"', (link) => {
+  const raise = (line: number, what: string) =>
+    `Traceback (most recent call last):\n  File "mine.py", line ${line}, in handle\n${what}\n`;
+  const chain = [
+    raise(2, 'KeyError: 1'),
+    raise(3, 'ValueError: two\nlines'),
+    raise(4, 'NameError'),
+  ];
+  const errors = parseLoggedErrors(raise(1, 'OSError') + chain.join(`\n${link}\n\n`));
+  expect(errors).toEqual([
+    { what: 'OSError', where: ['  File "mine.py", line 1, in handle'] },
+    { what: 'NameError', where: ['  File "mine.py", line 4, in handle'] },
+  ]);
+});
+
 it('parseLoggedErrors keeps no frames if none is in user code, and ignores other log lines', () => {
   const [error] = parseLoggedErrors(python.replace('/home/me', '/usr/lib/python3.11'));
   expect(error?.where).toEqual([]);
