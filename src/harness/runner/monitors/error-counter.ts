@@ -54,6 +54,9 @@ export class ErrorCounter implements Journal {
   /** Counts of messages between nodes: errors without `in_reply_to`, and other message types. */
   #unmatchedErrorCount = 0;
   #nonErrorCount = 0;
+  /** The links on which a node has sent another node an error without `in_reply_to`. */
+  readonly #unmatchedErrorLinks = new Set<string>();
+  #hasErrorsBothWays = false;
   readonly #clientErrors = new Tally();
   readonly #nodeErrors = new Tally();
   readonly #unanswered = new Tally();
@@ -89,7 +92,7 @@ export class ErrorCounter implements Journal {
   conclude(now: Nanoseconds): CheckerSummaryLine[] {
     this.#closeRequests(now, 0);
     const errors = [...this.#clientErrors.format(), ...this.#nodeErrors.format()];
-    if (this.#unmatchedErrorCount > this.#nonErrorCount) {
+    if (this.#hasErrorsBothWays && this.#unmatchedErrorCount > this.#nonErrorCount) {
       errors.push(
         `Nodes sent each other ${formatCountedNoun(this.#unmatchedErrorCount, 'error')} without in_reply_to, but only ${formatCountedNoun(this.#nonErrorCount, 'other message')}. Check whether they reply to errors`,
       );
@@ -107,7 +110,11 @@ export class ErrorCounter implements Journal {
     const request = this.#open.get(key);
     const isReplyToError = this.#errorKeys.delete(key) && !request;
     if (!isClient(dest) && !isService(src)) {
-      if (!isReply(body)) this.#unmatchedErrorCount++;
+      if (!isReply(body) && src !== dest) {
+        this.#unmatchedErrorCount++;
+        this.#unmatchedErrorLinks.add(`${src} ${dest}`);
+        this.#hasErrorsBothWays ||= this.#unmatchedErrorLinks.has(`${dest} ${src}`);
+      }
       if (this.#errorKeys.size >= MAX_OPEN_REQUESTS) this.#errorKeys.clear();
       if (hasMsgId(body)) this.#errorKeys.add(getRequestKey(src, dest, body.msg_id));
     }
@@ -116,8 +123,13 @@ export class ErrorCounter implements Journal {
       isService(src) || request?.type === 'cas' ? KEY_ERRORS : this.#normalErrors;
     if (name && normalErrors.includes(name) && !isReplyToError) return;
     const error = code === undefined ? 'an error without a code' : `error ${quote(code)}`;
-    const verb = isReplyToError ? 'replied to an error' : 'failed';
-    const outcome = `${describeRoute(dest, src)} ${verb} with ${error}${name ? ` (${name})` : ''}`;
+    const named = name ? `${error} (${name})` : error;
+    // Only a matching request shows that something failed.
+    const outcome = request
+      ? `${describeRoute(dest, src)} failed with ${named}`
+      : isReplyToError
+        ? `${describeRoute(src, dest)} replied to an error with ${named}`
+        : `${describeRoute(src, dest)} reported ${named}${isReply(body) ? '' : ' without in_reply_to'}`;
     const tally = isClient(dest) ? this.#clientErrors : this.#nodeErrors;
     tally.add(request?.type, outcome, toLine(text ?? ''));
   }
@@ -139,7 +151,10 @@ const getRequestKey = (src: EndpointId, dest: EndpointId, msgId: unknown) =>
 
 function describeRoute(src: EndpointId, dest: EndpointId): string {
   if (isClient(src)) return 'from clients';
-  return isService(dest) ? `to ${dest}` : 'between nodes';
+  if (isClient(dest)) return 'to clients';
+  if (isService(src)) return `from ${src}`;
+  if (isService(dest)) return `to ${dest}`;
+  return src === dest ? 'from a node to itself' : 'between nodes';
 }
 
 const toLine = (value: unknown) =>

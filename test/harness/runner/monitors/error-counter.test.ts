@@ -37,9 +37,9 @@ describe('ErrorCounter', () => {
     const property = fc.property(size, size, size, fc.gen(), (a, b, c, generate) => {
       const calls = [
         ...repeat(a, () => ['c1', 'n0', 'add', error(11, 'busy')]),
-        ...repeat(b, (i) => ['n0', `n${i % 3}`, 'push', error(1000, `no ${i}`)]),
-        ...repeat(c, (i) => [`n${i % 2}`, `n${i % 3}`, 'pull']),
-        ...repeat(5, (i) => ['n0', `n${i % 3}`, 'push', { type: 'push_ok' }]),
+        ...repeat(b, (i) => ['n3', `n${i % 3}`, 'push', error(1000, `no ${i}`)]),
+        ...repeat(c, (i) => [`n${3 + (i % 2)}`, `n${i % 3}`, 'pull']),
+        ...repeat(5, (i) => ['n3', `n${i % 3}`, 'push', { type: 'push_ok' }]),
         ...repeat(2, () => ['c1', 'n0', 'read']),
       ];
       const rows = count(generate(() => fc.shuffledSubarray(calls, { minLength: calls.length })));
@@ -94,8 +94,24 @@ describe('ErrorCounter', () => {
     expect(bounce(9, () => id)).toContain(
       '9 errors without in_reply_to, but only 1 other message.',
     );
-    expect(bounce(1, () => id)).not.toContain('reply');
+    expect(bounce(1, () => id)).not.toContain('Check whether');
   });
+
+  it.each([
+    ['n0', undefined, 'from a node to itself reported error 13 (crash) without in_reply_to'],
+    ['n0', 1, 'from a node to itself reported error 13 (crash)'],
+    ['n1', undefined, 'between nodes reported error 13 (crash) without in_reply_to'],
+    ['n1', 1, 'between nodes reported error 13 (crash)'],
+    ['c2', 1, 'to clients reported error 13 (crash)'],
+  ])(
+    'says that nothing failed if an error for a client goes to %s with ID %s',
+    (dest, id, text) => {
+      const counter = new ErrorCounter('broadcast', 0);
+      counter.sent({ id: 0, src: 'c1', dest: 'n0', body: { type: 'read', msg_id: 1 } }, 0);
+      counter.sent({ id: 1, src: 'n0', dest, body: { ...error(13), in_reply_to: id } as never }, 0);
+      expect(counter.conclude(0)).toEqual([['errors', `1 message ${text}`]]);
+    },
+  );
 
   it('omits requests that may still be in flight', () => {
     expect(count([['n0', 'n1', 'push']], new ErrorCounter('broadcast', 1000), 3)).toEqual({});
