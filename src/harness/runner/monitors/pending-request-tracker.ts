@@ -55,6 +55,8 @@ export interface TrackedRpc {
   readonly requestedAt: Nanoseconds;
   arrivedAt?: Nanoseconds;
   replySentAt?: Nanoseconds;
+  /** Whether the reply had to wait for the replies to earlier requests. */
+  wasQueued?: boolean;
   /** When the reply was delivered to the requesting node. */
   replyArrivedAt?: Nanoseconds;
   reply?: Body;
@@ -67,6 +69,10 @@ export interface TrackedRpc {
 /** The inbound and outbound requests of one node. */
 class NodeTraffic {
   repliedAt: Nanoseconds = 0;
+  /** The latest arrival among the requests that the node has replied to. */
+  answeredUntil: Nanoseconds = 0;
+  /** Whether the last reply had to wait for the replies to earlier requests. */
+  wasLastQueued = false;
   /** Messages received after the last message that the node replied to, oldest first. */
   inbox: NetworkMessage[] = [];
   /** The number of unanswered inbound requests, from both clients and nodes. */
@@ -111,7 +117,18 @@ class NodeTraffic {
     this.unanswered = 0;
   }
 
-  recordReply({ dest, body }: NetworkMessage, time: Nanoseconds): void {
+  /**
+   * Returns whether a request has spent most of its time in a backlog: the node was still replying to
+   * earlier requests, and to no later one. A blocked handler leaves its node silent, or is overtaken.
+   */
+  isQueued(arrivedAt: Nanoseconds, now: Nanoseconds): boolean {
+    return this.answeredUntil <= arrivedAt && this.repliedAt - arrivedAt > now - this.repliedAt;
+  }
+
+  /** @param arrivedAt When the request arrived, if it is tracked. */
+  recordReply({ dest, body }: NetworkMessage, time: Nanoseconds, arrivedAt?: Nanoseconds): void {
+    this.wasLastQueued = arrivedAt !== undefined && this.isQueued(arrivedAt, time);
+    this.answeredUntil = Math.max(this.answeredUntil, arrivedAt ?? 0);
     this.repliedAt = time;
     this.unanswered--;
     const index = this.inbox.findIndex(
@@ -192,11 +209,16 @@ export class PendingRequestTracker implements Journal {
   #replySent(message: NetworkMessage, time: Nanoseconds): TrackedRpc | undefined {
     const { src, dest, body } = message;
     const sender = this.#trafficByNode.get(src);
-    sender?.recordReply(message, time);
-    if (sender && isClient(dest)) this.#recordClientReply(sender, message, time);
-    const rpc = this.#trafficByNode.get(dest)?.pendingRpcs.get(jsonKey(body.in_reply_to));
-    if (rpc?.message.dest !== src) return undefined;
+    if (isClient(dest)) {
+      if (sender) this.#recordClientReply(sender, message, time);
+      return undefined;
+    }
+    const pending = this.#trafficByNode.get(dest)?.pendingRpcs.get(jsonKey(body.in_reply_to));
+    const rpc = pending?.message.dest === src ? pending : undefined;
+    sender?.recordReply(message, time, rpc?.arrivedAt);
+    if (!rpc) return undefined;
     rpc.replySentAt ??= time;
+    rpc.wasQueued ??= sender?.wasLastQueued ?? false;
     this.#repliedTypes.add(rpc.message.body.type);
     if (sender?.possiblyIgnored === rpc) sender.possiblyIgnored = undefined;
     return rpc;
@@ -248,6 +270,7 @@ export class PendingRequestTracker implements Journal {
     const { dest, body } = message;
     const key = getRequestKey(dest, body.in_reply_to);
     const request = pendingClientRequests.get(key);
+    traffic.recordReply(message, at, request?.arrivedAt);
     const kind = classifyReply(traffic, request, message);
     const elapsed = at - (request?.arrivedAt ?? at);
     if (request && elapsed >= this.#clientTimeout) {
@@ -415,6 +438,20 @@ export class PendingRequestTracker implements Journal {
     return late.findLast(
       ({ at, request: { body } }) => at >= since && (type === undefined || body.type === type),
     );
+  }
+
+  /** Returns whether a node's last reply had to wait for its replies to earlier requests. */
+  wasLastReplyQueued(node: EndpointId): boolean {
+    return this.#trafficByNode.get(node)?.wasLastQueued ?? false;
+  }
+
+  /** Returns whether a request waits, or has waited, for its recipient to reply to earlier requests. */
+  isQueued(
+    { message, arrivedAt, wasQueued }: Pick<TrackedRpc, 'message' | 'arrivedAt' | 'wasQueued'>,
+    now: Nanoseconds,
+  ): boolean {
+    const recipient = this.#trafficByNode.get(message.dest);
+    return wasQueued ?? (arrivedAt !== undefined && recipient?.isQueued(arrivedAt, now) === true);
   }
 
   /** Returns whether any request of this type has received a reply. */

@@ -67,10 +67,14 @@ export class RpcTimeoutDetector {
     const rpc = this.#requests.findUnansweredRpc(node, since, now - MIN_RPC_TIMEOUT_NS);
     const stats = this.#statsByType.get(rpc?.message.body.type);
     if (!rpc || !stats || this.#hadFault(node, since)) return;
+    // The node's own backlog explains its late reply, unless nobody answers such requests.
+    const isHandled = this.#requests.isHandled(rpc.message.body.type);
+    if (isHandled && this.#requests.wasLastReplyQueued(node)) return;
     stats.timedOut.add(rpc);
     if (stats.example?.blockedOn !== undefined) return;
     const blockedOn = this.#requests.findAwaitedRpc(rpc.message.dest, now);
-    stats.example = { node, awaitedRpc: { ...rpc }, blockedOn };
+    const isQueued = this.#requests.isQueued(rpc, now);
+    stats.example = { node, awaitedRpc: { ...rpc }, blockedOn, isQueued };
   }
 
   get findings(): Suspicion[] {

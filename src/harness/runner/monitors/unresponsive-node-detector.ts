@@ -212,6 +212,7 @@ export class UnresponsiveNodeDetector implements Journal {
     // If the node replied to this request type before, an injected fault may explain the timeout.
     if (replied && stall.isExplainedByFault) return;
     stall.timeoutCount++;
+    stall.hasBacklog ??= this.#requests.isQueued(unanswered[0]!, timedOutAt);
     stall.downstreamRpc ??= unanswered[0]?.downstreamRpc;
     const call = unanswered
       .map(({ lastServiceCall }) => lastServiceCall)
@@ -230,6 +231,7 @@ export class UnresponsiveNodeDetector implements Journal {
       node,
       awaitedRpc,
       blockedOn,
+      isQueued: awaitedRpc !== undefined && this.#requests.isQueued(awaitedRpc, clock.now()),
       since,
       isExplainedByFault,
     };

@@ -77,7 +77,11 @@ function createHandler(workload: keyof typeof workloads, variant: NodeVariant): 
   };
 }
 
-function runTest(workload: keyof typeof workloads, variant: NodeVariant): TestOutcome {
+function runTest(
+  workload: keyof typeof workloads,
+  variant: NodeVariant,
+  changes: object = {},
+): TestOutcome {
   const clock = new SimulatedClock();
   const { hasThreads = true, spins = false, faults = [] } = variant;
   const host = new ThreadHost({
@@ -95,6 +99,7 @@ function runTest(workload: keyof typeof workloads, variant: NodeVariant): TestOu
     latency: 10,
     seed: 1,
     schedule: faults,
+    ...changes,
   });
   const outcomes: TestOutcome[] = [];
   new TestRun(options, { clock, host, journals: [] }, (end) => outcomes.push(end)).start();
@@ -102,8 +107,12 @@ function runTest(workload: keyof typeof workloads, variant: NodeVariant): TestOu
   return outcomes[0] as TestOutcome;
 }
 
-function findCauses(workload: keyof typeof workloads, variant: NodeVariant): string[] {
-  return runTest(workload, variant)
+function findCauses(
+  workload: keyof typeof workloads,
+  variant: NodeVariant,
+  changes = {},
+): string[] {
+  return runTest(workload, variant, changes)
     .results.findings.filter(({ type }) => ['silent', 'unserved', 'no answer'].includes(type))
     .flatMap(({ evidence }) => evidence.flatMap(({ why = [] }) => why));
 }
@@ -281,6 +290,29 @@ describe.each(['broadcast', 'g-counter'] as const)(
     });
   },
 );
+
+describe('the diagnosis of nodes with a backlog, which never wait for a peer', () => {
+  /** Each value causes `copies` requests to each peer, and each of those takes `ms`. */
+  const explain = (copies: number, ms: number, seed: number) => {
+    const variant: NodeVariant = {
+      hasThreads: false,
+      repliesFirst: true,
+      *add(self, value) {
+        for (let i = 0; i < copies; i++) yield* forwardToPeers(self, value, 0);
+      },
+      told: sleeps(ms),
+    };
+    return findCauses('broadcast', variant, { nodeCount: 3, concurrency: '3n', seed });
+  };
+
+  it('blames no wait, whatever the length of the backlog', () => {
+    const causes = [15, 60, 200].flatMap((ms) =>
+      [400, 1500, 4000].flatMap((loadMs, seed) => explain(Math.ceil(loadMs / ms), ms, seed)),
+    );
+    expect(causes.filter((cause) => !/still replying to earlier requests/.test(cause))).toEqual([]);
+    expect(causes.length).toBeGreaterThan(0);
+  });
+});
 
 it('does not deny a late reply that follows a slow request to a peer', () => {
   const [cause] = findCauses('broadcast', {
