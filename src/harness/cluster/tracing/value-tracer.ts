@@ -53,10 +53,27 @@ export interface Presence {
   wasForgotten: boolean;
 }
 
+/** A message from a node or a service that has arrived. */
+interface Delivery {
+  messageId: number;
+  sentAt: Nanoseconds;
+  arrivedAt: Nanoseconds;
+  /** The fields with a number or a string. Any of them can encode values. */
+  fields: Field[];
+}
+
+interface MessageContents {
+  /** The values that no client has seen at the receiver. */
+  mentions: Mention[];
+  fields: Field[];
+}
+
 interface TracedNode {
   /** The node's position in each value's list of holdings. */
   index: number;
   life: Life;
+  /** The messages that arrived since the last read, and can have brought a value that it omitted. */
+  deliveries: Delivery[];
   /** For each sender, values that clients have seen there, and here during this life. */
   settled: Map<EndpointId, unknown[]>;
   /** The last read during this life, unless it returned a value that isn't followed. */
@@ -69,7 +86,8 @@ interface TracedNode {
  *
  * 1. A field is rejected once it holds anything but an added value that its sender could have had.
  * 2. It is proven once it is the only possible source of a value that a node returns in a read.
- *    Forwarding proves nothing, because two nodes can send the same counter or constant.
+ *    Forwarding proves nothing, because two nodes can send the same counter or constant. It is
+ *    confirmed once no other message with an untraced field can have brought such a value either.
  * 3. If a read omits a value that had arrived and that a later read returns, the field only
  *    announces values.
  * 4. If a read returns a value that no field delivered, or a proven field turns out to be wrong,
@@ -85,12 +103,15 @@ export class ValueTracer {
   readonly #stored = new Map<unknown, Set<Field>>();
   /** Clients and services have their own fields, because nodes can reuse their message types. */
   readonly #roots = { clients: createField(), nodes: createField(), services: createField() };
-  readonly #inFlight = new Map<number, { message: NetworkMessage; mentions: Mention[] }>();
+  readonly #inFlight = new Map<
+    number,
+    MessageContents & { message: NetworkMessage; sentAt: Nanoseconds }
+  >();
   /** The contents of each `cas` that a service has received but not answered. */
   readonly #pendingCas = new Map<string, Mention[]>();
   /** The last request from each client that reached a node. */
   readonly #requests = new Map<EndpointId, { id: unknown; time: Nanoseconds }>();
-  #hasProvenField = false;
+  #hasConfirmedField = false;
   #hasHiddenChannel = false;
   /** Whether a read has returned a value that came from another node. */
   #hasCrossed = false;
@@ -112,8 +133,9 @@ export class ValueTracer {
     if (isClient(src) && body.type === 'init') this.killed(dest);
     if (isService(src)) this.#recordServiceReply(message);
     const receiver = this.#nodes.get(dest);
-    const mentions = this.#findMentions(message, receiver);
-    if (mentions.length > 0 || isClient(src)) this.#inFlight.set(id, { message, mentions });
+    const { mentions, fields } = this.#readContents(message, receiver);
+    if (mentions.length > 0 || fields.length > 0 || isClient(src))
+      this.#inFlight.set(id, { message, mentions, fields, sentAt: time });
     if (this.#inFlight.size > MAX_IN_FLIGHT) this.#forgetOldestMessages();
     if (!receiver) return [];
     return mentions.filter(
@@ -125,7 +147,7 @@ export class ValueTracer {
     const entry = this.#inFlight.get(messageId);
     if (!entry) return;
     this.#inFlight.delete(messageId);
-    const { message, mentions } = entry;
+    const { message, mentions, fields, sentAt } = entry;
     const { src, dest, body } = message;
     if (isService(dest)) return this.#recordServiceRequest(message, mentions);
     const node = this.#nodes.get(dest);
@@ -133,6 +155,7 @@ export class ValueTracer {
     if (!node || time === Infinity) return;
     const { life } = node;
     if (isClient(src)) this.#requests.set(src, { id: body.msg_id, time });
+    else node.deliveries.push({ messageId, sentAt, arrivedAt: time, fields });
     // This also holds for a paused node, because it will process `init` before any later message.
     if (isClient(src) && body.type === 'init') life.isInitialized = true;
     for (const { key, field } of mentions) {
@@ -145,13 +168,18 @@ export class ValueTracer {
 
   /** Records that a node has lost its memory. Sending `init` to a node implies this. */
   killed(id: EndpointId): void {
-    const index = this.#nodes.get(id)?.index ?? this.#nodes.size;
+    // The node's disk can keep what earlier messages brought.
+    const { index = this.#nodes.size, deliveries = [] } = this.#nodes.get(id) ?? {};
     const life = { isInitialized: false, readUntil: -Infinity };
-    this.#nodes.set(id, { index, life, settled: new Map() });
+    this.#nodes.set(id, { index, life, deliveries, settled: new Map() });
   }
 
   /** Returns whether the evidence so far shows that a field delivers the values that it lists. */
-  isProven({ status }: Field): boolean {
+  isProven(field: Field): boolean {
+    return field.status === 'request' || (field.isConfirmed && this.#seemsToDeliver(field));
+  }
+
+  #seemsToDeliver({ status }: Field): boolean {
     return status === 'request' || (status === 'proven' && !this.#hasHiddenChannel);
   }
 
@@ -159,6 +187,7 @@ export class ValueTracer {
   listValues({ src, dest, body }: NetworkMessage): Mention[] {
     const mentions: Mention[] = [];
     forEachPart(body, this.#getRoot(src, dest, body), (field, part) => {
+      if (field.status === 'rejected') return false;
       const key = jsonKey(part);
       if (this.#options.isAdded(key)) mentions.push({ key, field });
       return false;
@@ -176,7 +205,7 @@ export class ValueTracer {
 
   /** Whether a node can be assumed to lack a value that no message to it has listed. */
   get canProveAbsence(): boolean {
-    return this.#hasProvenField && !this.#hasHiddenChannel;
+    return this.#hasConfirmedField && !this.#hasHiddenChannel;
   }
 
   /** Returns whether every value that a node may have is known to be on another node or a service. */
@@ -193,7 +222,7 @@ export class ValueTracer {
     };
     // Until a value has crossed between nodes, no read can prove a field or contradict it.
     const isCopy = ({ field, isAfterInit }: Arrival) =>
-      isAfterInit && (this.#hasCrossed ? this.isProven(field) : mayDeliver(field));
+      isAfterInit && (this.#hasCrossed ? this.#seemsToDeliver(field) : mayDeliver(field));
     for (const key of this.#holdings.keys()) {
       if (!holds(node, key, ({ field }) => mayDeliver(field))) continue;
       if (others.some((other) => holds(other, key, isCopy))) continue;
@@ -221,7 +250,9 @@ export class ValueTracer {
     // An announcement can precede the delivery, but without a delivery it may have been the value.
     const mayBeEarlier = ({ field, firstAt: time, wasDropped }: Arrival) =>
       time < firstAt &&
-      (wasDropped || field.status === 'possible' || (!first && field.status === 'announces'));
+      (wasDropped ||
+        (mayDeliver(field) && !this.isProven(field)) ||
+        (!first && field.status === 'announces'));
     const isKnown = firstAt < Infinity ? isDelivery : this.canProveAbsence;
     const lastAt = last ? last.firstAt : lastSeen.time;
     const lastLife = last ? last.life : seenIn;
@@ -234,13 +265,18 @@ export class ValueTracer {
     };
   }
 
-  /** Checks each field of a message, and returns the values that no client has seen at the receiver. */
-  #findMentions({ src, dest, body }: NetworkMessage, receiver: TracedNode | undefined): Mention[] {
+  /** Checks each field of a message. */
+  #readContents({ src, dest, body }: NetworkMessage, receiver?: TracedNode): MessageContents {
     const sender = this.#nodes.get(src);
     const { isAdded, ignoredKeys } = this.#options;
     const isRequest = isClient(src);
     const mentions: Mention[] = [];
+    const fields: Field[] = [];
     const visit = (field: Field, part: unknown): boolean => {
+      const isData =
+        typeof part === 'number' || (typeof part === 'string' && !this.#nodes.has(part));
+      if (isData && !field.isConfirmed && !fields.includes(field)) fields.push(field);
+      if (field.status === 'rejected') return false;
       const key = jsonKey(part);
       const holdings = this.#holdings.get(key);
       const source = sender && holdings?.[sender.index];
@@ -256,7 +292,7 @@ export class ValueTracer {
     };
     const settled = sender && receiver && getOrAdd(receiver.settled, src, () => []);
     forEachPart(body, this.#getRoot(src, dest, body), visit, settled);
-    return mentions;
+    return { mentions, fields };
   }
 
   /** The keys of a service can hold different kinds of data, but those that differ in digits don't. */
@@ -291,6 +327,7 @@ export class ValueTracer {
     if (!request || request.id !== body.in_reply_to) return;
     const handlingTime = this.#options.hasDisks ? HANDLING_TIME_WITH_DISK : HANDLING_TIME;
     node.life.readUntil = Math.max(node.life.readUntil, request.time - handlingTime);
+    node.deliveries = node.deliveries.filter(({ arrivedAt }) => arrivedAt >= node.life.readUntil);
   }
 
   /** Most reads extend the previous one. They share its sighting, and only their new part is walked. */
@@ -308,13 +345,13 @@ export class ValueTracer {
       }
       const holding = this.#getOrAddHolding(node, key);
       // After a restart, a value that was seen before can come from the node's disk.
-      if (!holding.seenIn) this.#weighSources(holding);
+      if (!holding.seenIn) this.#weighSources(node, key, holding);
       holding.markSeen(life, sighting);
     }
   }
 
   /** Draws conclusions from the arrivals of a value that a read has returned for the first time. */
-  #weighSources(holding: Holding): void {
+  #weighSources(node: TracedNode, key: unknown, holding: Holding): void {
     this.#hasCrossed = true;
     for (const arrival of holding.arrivals) {
       const { field, life, firstAt } = arrival;
@@ -328,9 +365,27 @@ export class ValueTracer {
     const sources = holding.findSources();
     if (sources.length === 0) this.#hasHiddenChannel = true;
     const source = sources.length === 1 ? sources[0] : undefined;
-    if (source?.status !== 'possible') return;
-    source.status = 'proven';
-    this.#hasProvenField = true;
+    if (source?.status === 'possible') source.status = 'proven';
+    if (source?.status !== 'proven' || source.isConfirmed) return;
+    const { messageId } = holding.arrivals.find(({ field }) => field === source)!;
+    source.isConfirmed = !this.#hasUntracedSource(node, key, source, messageId);
+    this.#hasConfirmedField ||= source.isConfirmed;
+  }
+
+  /** Returns whether another message can have brought a value in an encoded form since the last read. */
+  #hasUntracedSource(node: TracedNode, key: unknown, source: Field, messageId: number): boolean {
+    let addedAt = Infinity;
+    for (const holding of this.#holdings.get(key)!)
+      addedAt = Math.min(addedAt, holding?.arrivals[0]?.firstAt ?? Infinity);
+    // Without this, nodes that number their messages and gossip in step would never get exact times.
+    const own = node.deliveries.find((delivery) => delivery.messageId === messageId);
+    const isCounter = (field: Field) => field.isNumber && own?.fields.includes(field);
+    const isUntraced = (field: Field) =>
+      field !== source && field.status !== 'announces' && !field.isConfirmed && !isCounter(field);
+    return node.deliveries.some(
+      (other) =>
+        other.messageId !== messageId && other.sentAt >= addedAt && other.fields.some(isUntraced),
+    );
   }
 
   #refute(field: Field, status: 'announces' | 'rejected'): void {

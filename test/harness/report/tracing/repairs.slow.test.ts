@@ -4,12 +4,15 @@ import { traceFormat, type WireFormat } from './traced-run.ts';
 import { base64, extend, flood, plain } from './wire-formats.ts';
 
 /** Clients add 5, 6, and 7 at n0 of a line of three nodes, one second apart. */
-const operations = [5, 6, 7].map((value, index) => ({
+const adds = [5, 6, 7].map((value, index) => ({
   time: index * 1e9,
   worker: 0,
   f: 'broadcast',
   value,
 }));
+
+/** A read before the first `status` message shows which field delivers values. */
+const operations = adds.toSpliced(1, 0, { time: 0.15e9, worker: 1, f: 'read', value: null! });
 
 async function getExcerpt(format: WireFormat, schedule: Fault[], changes = {}) {
   const { excerpt } = await traceFormat(format, { nodeCount: 3, operations, schedule, ...changes });

@@ -6,6 +6,7 @@ import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
 import { traceFormat, traceProgram } from './traced-run.ts';
 import {
+  DIGEST_FORMATS,
   extend,
   flood,
   HIDDEN_FORMATS,
@@ -42,7 +43,7 @@ it.each(Object.entries(VISIBLE_FORMATS))(
   },
 );
 
-it.each(Object.entries({ ...HIDDEN_FORMATS, ...MISLEADING_FORMATS }))(
+it.each(Object.entries({ ...HIDDEN_FORMATS, ...DIGEST_FORMATS, ...MISLEADING_FORMATS }))(
   'a report gives true upper bounds for values in %s',
   async (_, format) => {
     const traced = await traceFormat(format);
@@ -52,6 +53,22 @@ it.each(Object.entries({ ...HIDDEN_FORMATS, ...MISLEADING_FORMATS }))(
     ).toEqual([]);
     expect(findFalseTimes(traced)).toEqual([]);
   },
+);
+
+it.each(Object.entries(DIGEST_FORMATS))(
+  'a report gives true times for values in %s, however few reads contradict the digest',
+  async (_, format) => {
+    const property = fc.asyncProperty(
+      fc.nat(),
+      fc.constantFrom(1, 10, 50),
+      async (seed, latency) => {
+        const traced = await traceFormat(format, { seed, latency, nodeCount: 3, rate: 3 });
+        expect(findFalseTimes(traced)).toEqual([]);
+      },
+    );
+    await fc.assert(property, { numRuns: runs(6, 200) });
+  },
+  600_000,
 );
 
 it('every time in a report is true, for any format, cluster, and faults', async () => {

@@ -96,6 +96,12 @@ export const VISIBLE_FORMATS: Record<string, WireFormat> = {
     ({ items }) => Object.values(items),
   ),
   'the full state': fullState,
+  'the full state next to a counter': extend(fullState, (self) => {
+    let round = 1000;
+    return {
+      tick: () => self.send(self.peers, { type: 'sync', all: [...self.values], round: round++ }),
+    };
+  }),
   'messages whose acknowledgments repeat them': extend(flood(...plain), (self) => ({
     push({ value }, from) {
       self.store(value, from);
@@ -106,6 +112,48 @@ export const VISIBLE_FORMATS: Record<string, WireFormat> = {
     tick: () => self.send(self.peers, { type: 'status', counts: [0, self.values.size] }),
   })),
   'payloads that follow an announcement': announce(...plain),
+};
+
+/** Lists all values on each tick, and sends the missing ones in an encoded form on request. */
+const pullAfterDigest =
+  (
+    type: string,
+    encode: (values: number[]) => object,
+    decode: (body: any) => number[],
+  ): WireFormat =>
+  (self) => {
+    const receive = (body: any, from: string) => {
+      if (body.data !== undefined) decode(body).forEach((value) => self.store(value));
+      const missing = body.ids?.filter((id: number) => !self.values.has(id)) ?? [];
+      if (missing.length > 0) self.send(from, { type: 'want', mask: btoa(String(missing)) });
+    };
+    return {
+      tick: () => self.send(self.neighbors, { type: 'have', ids: [...self.values] }),
+      want: ({ mask }, from) =>
+        self.send(from, { type, ...encode(atob(mask).split(',').map(Number)) }),
+      have: receive,
+      push: receive,
+    };
+  };
+
+const base64List = [
+  (values: number[]) => ({ data: btoa(String(values)) }),
+  ({ data }: any) => atob(data).split(',').map(Number),
+] as const;
+
+/** The formats in which a digest lists values that travel in an encoded form. */
+export const DIGEST_FORMATS: Record<string, WireFormat> = {
+  'encoded payloads that follow an announcement': announce(...base64),
+  'base64 that follows a digest': pullAfterDigest('push', ...base64List),
+  'base64 in the message type of the digest': pullAfterDigest('have', ...base64List),
+  'a numeric bitmap that follows a digest': pullAfterDigest(
+    'push',
+    (values) => ({ data: values.reduce((bits, value) => bits + 2 ** value, 0) }),
+    ({ data }) => [...data.toString(2)].toReversed().flatMap((bit, i) => (bit === '1' ? i : [])),
+  ),
+  'base64 that precedes a digest': extend(flood(...base64), (self) => ({
+    tick: () => self.send(self.neighbors, { type: 'have', ids: [...self.values] }),
+  })),
 };
 
 /** The formats in which no field shows when a value arrives. */
@@ -147,7 +195,6 @@ export const HIDDEN_FORMATS: Record<string, WireFormat> = {
  * those two moments shows that, and a run with few successful reads may have none.
  */
 export const MISLEADING_FORMATS: Record<string, WireFormat> = {
-  'encoded payloads that follow an announcement': announce(...base64),
   'messages that are applied at the next tick': extend(flood(...plain), (self) => {
     const inbox: [number, string][] = [];
     return {
