@@ -49,7 +49,7 @@ async function describeUse(format: WireFormat, schedule: Fault[] = []) {
 it('the use of messages counts acknowledgments as not new, and names no average sender', async () => {
   const { use } = await describeUse(VISIBLE_FORMATS['messages whose acknowledgments repeat them']!);
   expect(use?.split('\n')).toEqual([
-    'Of 4 messages, 2 (50.0 %) delivered no value that was new to the receiver',
+    'Of 4 messages, 2 (50.0 %) delivered no value that was new to the receiver: 2 repeats of values that it had',
     '1 (25.0 %) was sent after every value had reached every node, at 0.20 s',
   ]);
 });
