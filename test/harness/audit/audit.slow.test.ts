@@ -87,7 +87,10 @@ describe('the audit of a node that never repairs a loss', () => {
 
 describe('the audit of a statement about a path, a log, a reply, or a command', () => {
   const partition = { kind: 'partition', shape: 'one', cuts: { n1: ['n0'] }, from: 0, to: 1 };
+  const cuts = { n0: ['n1'], n1: ['n0', 'n2'], n2: ['n1', 'n3'], n3: ['n2'] };
+  const isolation = { ...partition, cuts };
   const slow = { latency: 700 };
+  const hurried = { flaw: 'hurries', repair: 'full state' } as const;
 
   it.each<[RegExp, Partial<Recipe>, object]>([
     [/(?<=got it at )\d/, { flaw: 'hoards' }, {}],
@@ -96,6 +99,11 @@ describe('the audit of a statement about a path, a log, a reply, or a command', 
     [/(?<=the last of them at )\d/, { relays: false }, {}],
     [/(?<=it had received was .* at )\d/, { relays: false }, {}],
     [/(?<=After that, "ack" from n\d at )\d/, { relays: false, repair: 'retries' }, {}],
+    [
+      /(?<=In that run: .* from a client at )\d/,
+      { relays: false },
+      { schedule: [isolation], nodeCount: 4 },
+    ],
     [/(?<=The link healed at )\d/, {}, { schedule: [partition] }],
     [/(?<=In between, it received )\d+/, { flaw: 'replaces', repair: 'full state' }, {}],
     [/(?<=The last read from n)\d(?= returned)/, { flaw: 'nullifies' }, { nodeCount: 2 }],
@@ -104,6 +112,11 @@ describe('the audit of a statement about a path, a log, a reply, or a command', 
     [/(?<=slowest value.* → n\d \()\d+/, {}, slow],
     [/\d+(?= ms of that time waiting)/, { repair: 'full state' }, slow],
     [/\d+(?= \(\S+ %\) delivered no value)/, { repair: 'full state' }, {}],
+    [/\d+(?= repeats of values)/, { repair: 'full state' }, {}],
+    [/\d+(?= replies)/, hurried, { latency: 300 }],
+    [/\d+(?= requests were sent again)/, hurried, { latency: 300 }],
+    [/(?<=the median wait was )\d+/, hurried, { latency: 300 }],
+    [/\d+(?= messages? from a node to itself)/, { flaw: 'misroutes' }, {}],
     [/\d+(?=\.\d %\) were sent after)/, { repair: 'full state' }, {}],
     [
       /(?<=Busiest senders: n\d with )\d+/,
@@ -113,6 +126,7 @@ describe('the audit of a statement about a path, a log, a reply, or a command', 
     [/(?<=maximum latency: )\d+/, {}, slow],
     [/\d+(?= ms until every read)/, {}, slow],
     [/\d(?=\.\d s later, but)/, { flaw: 'dawdles' }, { quietTime: 7 }],
+    [/\d(?= was still replying)/, { flaw: 'lags' }, { timeLimit: 8, concurrency: '4n' }],
     [/(?<=last lines from n)\d/, { relays: false }, {}],
   ])(
     'accepts the real output, and rejects another number at %s',

@@ -27,6 +27,12 @@ export interface Recipe {
     | 'stalls'
     | 'dawdles'
     | 'throws'
+    | 'lags'
+    | 'hurries'
+    | 'misroutes'
+    | 'filters'
+    | 'naps'
+    | 'tires'
     | undefined;
 }
 
@@ -52,6 +58,7 @@ function createReplica(recipe: Recipe, input: NodeInput, send: Send): Record<str
   const own = new Set<Item>();
   const acknowledged = new Set<string>();
   let neighbors: string[] | undefined;
+  let lastId = 0;
   const getPeers = () => ({ all: others, neighbors: neighbors ?? others, next: [next] })[route];
   const isUnlucky = (item: Item) => /[15]$/.test(String(item));
   const push = (dest: string, candidates: Item[]) => {
@@ -62,7 +69,8 @@ function createReplica(recipe: Recipe, input: NodeInput, send: Send): Record<str
     );
     const sent = flaw === 'empties' ? [] : values;
     const fields = recipe.isEncoded ? { packed: btoa(JSON.stringify(sent)) } : { values: sent };
-    if (values.length > 0) send(dest, { type: 'push', ...fields });
+    const id = flaw === 'hurries' && { msg_id: ++lastId };
+    if (values.length > 0) send(dest, { type: 'push', ...fields, ...id });
   };
   const store = (item: Item, src?: string) => {
     if (items.includes(item)) return;
@@ -97,6 +105,7 @@ function createReplica(recipe: Recipe, input: NodeInput, send: Send): Record<str
       if (flaw === 'replaces' && repair === 'full state') items.length = 0;
       for (const item of values) if (flaw !== 'ignores' || !isUnlucky(item)) store(item, src);
       if (repair === 'retries') send(src, { type: 'ack', acked: values });
+      return flaw === 'hurries' ? {} : undefined;
     },
     ack({ acked }, src) {
       for (const item of acked) acknowledged.add(`${src} ${item}`);
@@ -150,16 +159,20 @@ function startNode(recipe: Recipe, input: NodeInput) {
   if (workload === 'lin-kv' || workload === 'unique-ids') handlers = createLoner(input);
   let requestCount = 0;
   let tickCount = 0;
+  let lastDue = 0;
   const delayed = new Map<number, object[]>();
   return ({ src, body = { type: 'tick' } }: any) => {
     const isLate = src?.startsWith('c') && ++requestCount > 5;
     if (isLate && flaw === 'stalls' && input.nodeId === 'n1') return [];
+    if (requestCount === 6 && isLate && flaw === 'misroutes') send(input.nodeId, toError(13));
     const isRefused = isLate && flaw === 'refuses' && body.type !== 'read';
     const fields = isRefused ? toError(11) : handlers[body.type]?.(body, src);
     if (fields) send(src, { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...fields });
     if (!src) outbox.push(...(delayed.get(++tickCount) ?? []));
-    if (isLate && flaw === 'dawdles' && input.nodeId === 'n1' && fields) {
-      const due = tickCount + DAWDLE_TICKS;
+    if (isLate && (flaw === 'dawdles' || flaw === 'lags') && input.nodeId === 'n1' && fields) {
+      // A node that lags sends its replies in order, several ticks apart.
+      const due = flaw === 'lags' ? Math.max(lastDue, tickCount) + 5 : tickCount + DAWDLE_TICKS;
+      lastDue = due;
       delayed.set(due, [...(delayed.get(due) ?? []), outbox.pop()!]);
     }
     return outbox.splice(0);
@@ -179,6 +192,7 @@ export function createFaultyNode(api: typeof NodeApi, getRecipe: () => Recipe): 
     if (getRecipe().service) return event.body && enqueue.spawnChild(serve, { input: event });
     for (const sent of handleByNode.get(context.nodeId)!(event)) enqueue.emit(sent);
   });
+  const has = (flaw: Recipe['flaw']) => getRecipe().flaw === flaw;
   const schemas = defineProtocol({
     ...Object.fromEntries(REQUESTS.map((type) => [type, request()])),
     ...Object.fromEntries(MESSAGES.map((type) => [type, message({})])),
@@ -187,7 +201,16 @@ export function createFaultyNode(api: typeof NodeApi, getRecipe: () => Recipe): 
     context: ({ input }: any) => input,
     entry: ({ context }: any) => handleByNode.set(context.nodeId, startNode(getRecipe(), context)),
     initial: 'up',
-    states: { up: { after: { [TICK_MS]: { target: 'up', reenter: true, actions } } } },
-    on: Object.fromEntries([...REQUESTS, ...MESSAGES].map((type) => [type, { actions }])),
+    states: {
+      up: {
+        after: { [TICK_MS]: { guard: () => !has('tires'), target: 'up', reenter: true, actions } },
+        on: {
+          push: { guard: ({ event }: any) => !has('filters') || event.src !== 'n0', actions },
+          topology: { guard: () => has('naps'), target: 'napping', actions },
+        },
+      },
+      napping: {},
+    },
+    on: Object.fromEntries([...REQUESTS, 'ack', 'pull'].map((type) => [type, { actions }])),
   } as never) as never;
 }

@@ -34,6 +34,59 @@ function isLatency(facts: Facts, share: number, ms: string): boolean {
   return getMissingValues(facts).certain.length === 0 && Math.abs(Number(ms) - time) <= 1;
 }
 
+/**
+ * Checks the kinds of messages that delivered nothing new. A `pull` only names values, which the
+ * run need not reveal, so it can count either way.
+ */
+function isSplit(text: string, messages: Message[]): boolean {
+  const getCount = (noun: string) => Number(new RegExp(`(\\d+) ${noun}`).exec(text)?.[1] ?? 0);
+  const [replies, repeats, empty, undelivered] = ['repl', 'repeat', 'message', 'undel'].map(
+    getCount,
+  );
+  const others = messages.filter(({ body }) => body.in_reply_to === undefined);
+  const isBetween = (count: number, hasArrived: boolean) => {
+    const bodies = others.flatMap(({ body, arrivals }) =>
+      arrivals.length > 0 === hasArrived ? body : [],
+    );
+    const least = bodies.filter(({ values, acked }) => (values ?? acked)?.length).length;
+    return count >= least && count <= least + bodies.filter(({ have }) => have?.length).length;
+  };
+  return (
+    replies === messages.length - others.length &&
+    sum([repeats!, empty!, undelivered!]) === others.length &&
+    isBetween(repeats!, true) &&
+    isBetween(undelivered!, false)
+  );
+}
+
+/** Finds the requests whose values were all in requests that got their reply only later. */
+function findEarlyRetries(facts: Facts) {
+  const messages = getServerMessages(facts);
+  return messages.flatMap(({ src, dest, body, sentAt }, index) => {
+    if (body.type !== 'push') return [];
+    const copies = body.values.map((value: unknown) => {
+      const copy = messages
+        .slice(0, index)
+        .findLast(
+          (item) => item.src === src && item.dest === dest && item.body.values?.includes(value),
+        );
+      const reply = messages.find(
+        (item) =>
+          copy &&
+          item.src === dest &&
+          item.dest === src &&
+          item.body.in_reply_to === copy.body.msg_id,
+      );
+      return reply
+        ? { wait: sentAt - copy!.sentAt, roundTrip: reply.arrivals[0]! - copy!.sentAt }
+        : {};
+    });
+    return copies.every(({ wait, roundTrip }: any) => wait > 0 && wait < roundTrip)
+      ? copies[0]
+      : [];
+  });
+}
+
 const UNIT = '(?: ms)?';
 
 /** The lines that `challenge` prints after a test. */
@@ -53,12 +106,33 @@ export const CHALLENGE_RULES: Rule[] = [
     ({ summary }) => !/^ *staleness /m.test(summary) || /missing on some/.test(summary),
   ),
   rule(
-    `Of NUMBER messages, ${SHARE} delivered no value that was new to the receiver`,
-    ({ facts }, total, share) => {
+    `Of NUMBER messages, ${SHARE} delivered no value that was new to the receiver(?:: TEXT)?`,
+    ({ facts }, total, share, split = '') => {
       const useful = new Set(getFirstDeliveries(facts));
+      const kinds = getServerMessages(facts).flatMap((item) => (useful.has(item) ? [] : [item]));
       return (
+        isSplit(split, kinds) &&
         Number(total) === getServerMessages(facts).length &&
         isShare(facts, share, (message) => !useful.has(message))
+      );
+    },
+  ),
+  rule(
+    'NUMBER requests? (?:was|were) sent again before the reply could arrive: the median wait was NUMBER ms, but the reply took NUMBER ms\\. Check how long the nodes wait before they retry',
+    ({ facts }, count, waitMs, roundTripMs) => {
+      const retries = findEarlyRetries(facts);
+      const isMedian = (text: string, times: number[]) =>
+        isAbout(text, times.toSorted((a, b) => a - b)[times.length >> 1]! * 1000);
+      return (
+        Number(count) === retries.length &&
+        isMedian(
+          waitMs,
+          retries.map(({ wait }) => wait),
+        ) &&
+        isMedian(
+          roundTripMs,
+          retries.map(({ roundTrip }) => roundTrip),
+        )
       );
     },
   ),

@@ -1,6 +1,9 @@
 import { COUNTER_RULES, hasDiverged } from './counter-rules.ts';
 import { Facts, type Transcript } from './facts.ts';
 import { LASTING_RULES } from './lasting-rules.ts';
+import { LOSS_RULES } from './loss-rules.ts';
+import { ORIGIN_RULES } from './origin-rules.ts';
+import { PATH_RULES } from './path-rules.ts';
 import { REPLY_RULES } from './reply-rules.ts';
 import { type Context, isAbout, isSameSet, rule, type Rule, toNodes } from './rule.ts';
 import { getMissingValues } from './set-facts.ts';
@@ -69,6 +72,17 @@ export function createControlRules(rerun: (options: object) => Promise<Transcrip
     );
 
   return [
+    rule('In that run: TEXT', async (context, text) => {
+      const control = { ...context, facts: await runWithout(context, 'any fault'), line: text };
+      const rules = [SHARED_RULES, LOSS_RULES, ORIGIN_RULES, PATH_RULES].flat();
+      for (let rest = text; rest !== '';) {
+        const found = rules.find(({ pattern }) => pattern.test(rest));
+        const [sentence = '', ...parts] = found?.pattern.exec(rest) ?? [];
+        if (!(await found?.isTrue(control, ...parts))) return false;
+        rest = rest.slice(sentence.length);
+      }
+      return true;
+    }),
     rule('The failure also occurs without any faults', async (context) =>
       fails(await runWithout(context, 'any fault'), context.facts),
     ),

@@ -117,6 +117,36 @@ export const REPLY_RULES: Rule[] = [
           ),
       ),
   ),
+  rule(
+    `(?:n\\d+ sent \\{\\S* to n\\d+, but )?NODE was still replying to earlier requests\\. Check whether it receives too many requests, or takes too long for each one`,
+    ({ facts }, node) => {
+      const waits = facts.messages
+        .filter(({ dest, body, arrivals }) => dest === node && body.msg_id && arrivals.length > 0)
+        .map((message) => ({ from: message.arrivals[0]!, to: findReply(facts, message)?.sentAt }));
+      return waits.some(({ from, to = Infinity }) => {
+        const answered = waits.filter((other) => other.to! > from && other.to! < to);
+        return (
+          to - from > 0.5 && answered.length > 0 && answered.every((item) => item.from <= from)
+        );
+      });
+    },
+  ),
+  rule(
+    'NUMBER messages? (from a node to itself|between nodes) reported error NUMBER \\(\\S+\\)( without in_reply_to)?: TEXT',
+    ({ facts }, times, route, code, isUnmatched, text) =>
+      Number(times) ===
+      facts.messages.filter(
+        ({ src, dest, body }) =>
+          !isClient(dest) &&
+          (src === dest) === route.endsWith('itself') &&
+          (body.in_reply_to === undefined) === Boolean(isUnmatched) &&
+          String([body.code, body.text]) === String([code, text]),
+      ).length,
+  ),
+  rule(
+    `Ignoring reply "error" from NODE because it matches no pending request\\. The request may have timed out: ${QUOTE}`,
+    ({ facts }, src, text) => facts.messages.some((item) => item.src === src && quotes(text, item)),
+  ),
   rule('Node NODE stopped: .*unlucky', ({ facts }, node) => {
     const last = facts.messages.filter(({ dest, body }) => dest === node && body.type === 'push');
     return last.some(({ arrivals }) => arrivals.length > 0);
