@@ -89,7 +89,7 @@ describe('the audit of a statement about a path, a log, a reply, or a command', 
   const partition = { kind: 'partition', shape: 'one', cuts: { n1: ['n0'] }, from: 0, to: 1 };
   const cuts = { n0: ['n1'], n1: ['n0', 'n2'], n2: ['n1', 'n3'], n3: ['n2'] };
   const isolation = { ...partition, cuts };
-  const slow = { latency: 700 };
+  const slow = { latency: 700, seed: 2 };
   const hurried = { flaw: 'hurries', repair: 'full state' } as const;
 
   it.each<[RegExp, Partial<Recipe>, object]>([
