@@ -4,11 +4,11 @@ import type { Turns } from '../stepper/turns.ts';
  * If the nodes are still changing after this many rounds, the final reads are sent anyway. If those
  * fail, they are retried after twice as many rounds, and so on, because nodes may converge slowly.
  */
-const FIRST_CHECK_ROUND = 20;
+export const FIRST_CHECK_ROUND = 20;
 /** A violation that persists after this many rounds is reported. */
 export const MAX_ROUNDS = 200;
 /** Maximum number of hops of a cycle after which the final operations run. */
-const MAX_CYCLE_HOPS = 40;
+export const MAX_CYCLE_HOPS = 40;
 
 /**
  * A cluster that can run without faults. `E` is the type of a violation. Live nodes run their rounds
