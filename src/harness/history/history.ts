@@ -18,6 +18,8 @@ export interface HistoryEvent {
   value: unknown;
   /** Whether the operation belongs to the final reads. */
   'final?'?: true;
+  /** For the retry of a failed final read, the process of the first attempt. */
+  'retry-of'?: number;
   /** For the `kafka` workload's `assign` only: whether the client seeks to the first offset. */
   'seek-to-beginning?'?: true;
   /**

@@ -19,7 +19,8 @@ import {
   type TestOptions,
 } from './test-options.ts';
 
-const RETRY_MS = 500;
+/** The pause before a failed final operation is retried. */
+export const RETRY_MS = 500;
 
 /** The workloads count their keys up from 0, so they don't reach this one. */
 const FIRST_FINAL_KEY = 1_000_000;

@@ -98,6 +98,7 @@ const tests = {
     ...node('lin-kv', 'test/harness/nodes/registers'),
     oneNode,
     ['--checker-time-limit', 'options.settings.checkerTimeLimit', 30],
+    ['--maelstrom-rules', 'options.maelstromRules', true, []],
   ],
 } satisfies Record<string, Row[]>;
 

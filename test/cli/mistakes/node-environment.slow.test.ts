@@ -260,8 +260,8 @@ it.each(
   writeNode(code);
   const flags = '-w echo --bin node.ts --node-count 25 --time-limit 1 --test-count 8 --seed 1';
   expect(await cli.runShell(`${limit} '${cliBin}' test --simulate ${flags}`)).toMatchObject({
-    status: 0,
-    stdout: expect.stringContaining('share its variables'),
+    status: 2,
+    stdout: expect.stringContaining('had to share their module'),
   });
 });
 

@@ -129,7 +129,14 @@ function runTest(maelstrom, { name, workload, args, expected, seconds = TIME_LIM
     theirs === 'error'
       ? 'not run'
       : runForVerdict(
-          [process.execPath, maelstate, 'check', 'store/latest', ...checkerArgs],
+          [
+            process.execPath,
+            maelstate,
+            'check',
+            'store/latest',
+            '--maelstrom-rules',
+            ...checkerArgs,
+          ],
           directory,
           'check.log',
           (output) => /^(VALID|INVALID|UNKNOWN)\b/m.exec(output)?.[1].toLowerCase(),

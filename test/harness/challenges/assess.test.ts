@@ -1,8 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { assessChallenge } from '../../../src/harness/challenges/assess.ts';
 import { challenges, findChallenge } from '../../../src/harness/challenges/challenges.ts';
-import { unnamedNodes } from '../../../src/harness/checkers/checker.ts';
-import { FinalReadTracker } from '../../../src/harness/checkers/workloads/final-read-tracker.ts';
 
 const valid = { 'valid?': true, reason: null } as const;
 
@@ -72,19 +70,16 @@ describe('assessChallenge', () => {
   });
 
   it.each([
-    [[], false],
-    [[0], true],
-  ])('with successful final reads by the clients %j, passing is %s', (succeeded, expected) => {
-    const tracker = new FinalReadTracker();
-    for (const process of [0, 1]) {
-      const outcome = (succeeded as number[]).includes(process) ? 'ok' : 'info';
-      tracker.begin({ isFinal: true, process } as never);
-      tracker.end({ isFinal: true, process, outcome } as never);
-    }
-    const findings = [tracker.createFailureFinding(unnamedNodes)];
-    const results = { ...(createResults(1, 1, 1) as object), findings } as never;
-    expect(assessChallenge({}, [{ verdict: valid, results }]).passed).toBe(expected);
-  });
+    ['default', false],
+    ['maelstrom', true],
+  ] as const)(
+    'under the %s rules, a valid test with an ignored node passes: %s',
+    (rules, passed) => {
+      const findings = [{ type: 'not heard', maelstrom: true, problem: '', evidence: [] }];
+      const results = { ...(createResults(1, 1, 1) as object), findings } as never;
+      expect(assessChallenge({}, [{ verdict: valid, results }], rules).passed).toBe(passed);
+    },
+  );
 
   it.each<[number, number, number, string[]]>([
     [1, 400, 1, ['median', 'path']],

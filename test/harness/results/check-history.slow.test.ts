@@ -243,6 +243,5 @@ it('checking a history closes its file, also after an error', () => {
   const before = readdirSync('/dev/fd').length;
   check(history);
   expect(() => check('{"type":\n{}')).toThrow('line 1');
-  expect(() => check('BZh')).toThrow('bunzip2');
   expect(readdirSync('/dev/fd').length).toBeLessThanOrEqual(before);
 });

@@ -24,13 +24,13 @@ describe('listEffectiveOptions', () => {
       rate: '5 per second',
       latency: '0 ms',
       seed: '1',
+      'max messages': '1000000',
     };
     expect(listOptions({}, false)).toEqual({ ...commonOptions, 'checker time limit': '60 s' });
     expect(listOptions({ workload: 'broadcast' })).toEqual({
       ...commonOptions,
       'quiet time': '10 s',
       topology: 'grid',
-      'max messages': '1000000',
     });
     const supplied = { workload: 'lin-kv', quietTime: 10 };
     expect(() => rejectIneffectiveOptions(supplied, completeOptions(supplied), true)).toThrow(

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { defineProtocol, reply, replyTo, request, RpcError } from 'maelstate';
 import { simulate } from 'maelstate/testing';
-import { defineWorkload, oneRequest, replyOf } from 'maelstate/workload';
+import { defineWorkload, finalReads, oneRequest, replyOf, Suspicion } from 'maelstate/workload';
 import { raise, setup } from 'xstate';
 import gossip from '../../../machines/simple-gossip/simple-gossip.ts';
 
@@ -60,10 +60,40 @@ it.each([
 );
 
 it.each([
-  { count: 10, warns: false },
-  { count: 30, warns: true },
-])('the summary warns if final operations are cut off: %j', async ({ count, warns }) => {
-  const test = { node, workload: createWorkload(count), nodeCount: 1, timeLimit: 1, strict: true };
-  const { valid, summary } = await simulate(test);
-  expect([valid, summary.includes('final operations were cut off')]).toEqual([true, warns]);
+  { count: 10, valid: true },
+  { count: 30, valid: 'unknown' },
+])('the verdict is unknown if final operations are cut off: %j', async ({ count, valid }) => {
+  const outcome = await simulate({
+    node,
+    workload: createWorkload(count),
+    nodeCount: 1,
+    timeLimit: 1,
+  });
+  const isCutOff = outcome.summary.includes('final operations were cut off');
+  expect([outcome.valid, isCutOff]).toEqual([valid, valid !== true]);
+});
+
+it("a custom checker can't fail a test whose final operations were cut off", async () => {
+  const lost = new Suspicion('lost', 'Jobs were never processed.');
+  lost.add({});
+  const createChecker = () => ({ conclude: () => ({ findings: [lost] }) });
+  const workload = { ...createWorkload(30), createChecker };
+  expect((await simulate({ node, workload, nodeCount: 1, timeLimit: 1 })).valid).toBe('unknown');
+});
+
+it('a custom workload has no verdict if a node is never read', async () => {
+  const workload = {
+    ...createWorkload(),
+    operations: { ping: {}, read: {} },
+    setUp: undefined,
+    // Only `n0` accepts this read.
+    createSession: () =>
+      oneRequest(
+        () => ({ type: 'open' }),
+        () => null,
+      ),
+    createSource: () => ({ next: () => ping, nextFinal: finalReads() }),
+  };
+  const { valid, summary } = await simulate({ node, workload, nodeCount: 2, timeLimit: 1 });
+  expect([valid, summary]).toEqual(['unknown', expect.stringContaining('only 1 of 2 nodes')]);
 });

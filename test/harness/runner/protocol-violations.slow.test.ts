@@ -16,12 +16,14 @@ const kafka = '-w kafka --node-count 1 --time-limit 4 --rate 50 --quiet-time 1';
  */
 type Case = [kind: string, test: string, status: 0 | 1, output: RegExp];
 
+/** By default, the verdict is unknown if a node is ignored, because it is never read. */
+const asMaelstrom = `${broadcast} --maelstrom-rules`;
 const clean = /^VALID[^]*Everything looks good/;
 const cases: Case[] = [
   ['no_type', broadcast, 0, clean],
   [
     'stray_line',
-    broadcast,
+    asMaelstrom,
     0,
     /^VALID[^]*invalid message .* does not fail the test\.\n *Node n0 printed a line that is not JSON\n *stdout, line \d+: eight req/,
   ],
@@ -34,9 +36,9 @@ const cases: Case[] = [
   ['type_is_a_list', broadcast, 0, clean],
   ['error_between_nodes', broadcast, 0, clean],
   ['no_body', broadcast, 0, clean],
-  ['stray_parts', broadcast, 0, /^VALID[^]*invalid message .*\n.*\/time is not allowed/],
-  ['false_name', broadcast, 0, /^VALID[^]*invalid message .*\n.*with unknown src "n7"/],
-  ['stranger', broadcast, 0, /^VALID[^]*invalid message .*\n.*a message to unknown dest "n7"/],
+  ['stray_parts', asMaelstrom, 0, /^VALID[^]*invalid message .*\n.*\/time is not allowed/],
+  ['false_name', asMaelstrom, 0, /^VALID[^]*invalid message .*\n.*with unknown src "n7"/],
+  ['stranger', asMaelstrom, 0, /^VALID[^]*invalid message .*\n.*a message to unknown dest "n7"/],
   ['asks_clients', broadcast, 0, /^VALID[^]*unmatched reply .*\n.*in_reply_to is missing/],
   ['parts_too_many', broadcast, 0, /^VALID[^]*wrong reply .*\n.*\/message is not allowed/],
   [

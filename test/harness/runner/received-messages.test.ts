@@ -27,7 +27,7 @@ it("every process receives exactly Maelstrom's fields, even if it has no client"
   const operations = [{ time: 0, worker: 0, f: 'broadcast', value: 7 }];
   writeFileSync(join(folder, 'operations.json'), JSON.stringify(operations));
   const { status } = await run(
-    'test -w broadcast --bin recorder.cjs --node-count 2 --concurrency 1 --operations operations.json --time-limit 0.1 --quiet-time 0',
+    'test -w broadcast --bin recorder.cjs --node-count 2 --concurrency 1 --operations operations.json --time-limit 0.1 --quiet-time 0 --maelstrom-rules',
   );
   expect(status).toBe(0);
 

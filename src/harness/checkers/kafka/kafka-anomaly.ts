@@ -57,6 +57,13 @@ export function isAllowedByMaelstrom({ type, isOverlooked = false }: LogAnomaly)
   return isOverlooked || UNCHECKED_BY_MAELSTROM.has(type);
 }
 
+/** Returns whether an anomaly that Maelstrom allows proves that data was lost or invented. */
+export function provesWrongData({ type, offsets = [], isSideEffect }: LogAnomaly): boolean {
+  // A node can return 0 or -1 to say that it knows of no commit, and may miss recent commits.
+  if (type === 'invented-commit') return offsets.some((offset) => offset !== 0 && offset !== -1);
+  return type === 'invented-message' || (type === 'poll-skip' && !isSideEffect);
+}
+
 /** Creates an anomaly. `by` is the operation that revealed it, if any. */
 export function createLogAnomaly(
   type: KafkaAnomalyType,

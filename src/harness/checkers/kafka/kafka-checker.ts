@@ -7,6 +7,7 @@ import {
   isAllowedByMaelstrom,
   kafkaAnomalies,
   type KafkaAnomalyType,
+  provesWrongData,
 } from './kafka-anomaly.ts';
 import { AnomalyDescriber } from './anomaly-describer.ts';
 import { findInventedCommits, findLostCommits } from './commit-anomalies.ts';
@@ -54,7 +55,9 @@ export class KafkaChecker implements Checker {
       const real = group.filter(({ isSideEffect }) => !isSideEffect);
       const problem = describer.describeType(type, real);
       const suspicion = new Suspicion(type, problem, group.every(isAllowedByMaelstrom));
-      for (const anomaly of real.length > 0 ? real : group) {
+      const proofs = suspicion.maelstrom ? real.filter(provesWrongData) : [];
+      if (proofs.length > 0) suspicion.default = false;
+      for (const anomaly of [proofs, real].find(({ length }) => length > 0) ?? group) {
         const isDrawn = suspicion.count < MAX_DIAGRAMS;
         const picture = isDrawn && buildLogDiagram(anomaly, operations, logs.get(anomaly.key));
         suspicion.add(

@@ -20,9 +20,9 @@ const OUTPUTS_BY_ERROR: Record<string, { read?: RegisterOutput; cas?: RegisterOu
 };
 
 /**
- * Creates the linearizability checker for `lin-kv`. Unlike Maelstrom's rules, the strict rules
- * reject a `null` read of a register that has a value, and check that errors are consistent with
- * the register's state.
+ * Creates the linearizability checker for `lin-kv`. Unlike Maelstrom's rules, the default rules
+ * reject a read that finds no value in a register that has one. The strict rules also check that
+ * the error of a `cas` is consistent with the register's state.
  */
 export function createLinKvChecker(timeLimitMs: number): Checker {
   const checker = linearizable(createRegisterModel(), {
@@ -31,6 +31,7 @@ export function createLinKvChecker(timeLimitMs: number): Checker {
       f === 'read' && completion ? (completion.value as [unknown, unknown])[1] : undefined,
     claim: inferOutputFromError,
     maelstroms: createRegisterModel({ nullAlwaysFits: true }),
+    isClaimBinding: ({ f }) => f === 'read',
     timeLimitMs,
   });
   return {

@@ -1,6 +1,6 @@
 import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import { FinalReadTracker } from './final-read-tracker.ts';
-import { Suspicion, createUnknownFinding } from '../finding.ts';
+import { Suspicion, createUnknownFinding, createWrongDataFinding } from '../finding.ts';
 import type { HistoryOperation } from '../../history/operation-tracker.ts';
 import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import {
@@ -74,8 +74,8 @@ const STABLE_LATENCY_LABEL = 'until every read returned the value';
  * (acknowledged or read) and the latest read, invoked afterward, omitted it. Otherwise it is
  * never-read.
  *
- * The strict rules also report duplicates, values that were never added, failed final reads, and
- * final reads that disagree.
+ * Unlike Maelstrom, it also reports duplicates, values that were never added, failed final reads,
+ * and final reads that disagree.
  */
 export class SetChecker implements Checker {
   readonly #addOperation: string;
@@ -134,10 +134,12 @@ export class SetChecker implements Checker {
     return {
       findings: [
         this.#reportLost(classes, status),
-        reportUnexpected('repeated', 'Reads returned values more than once.', this.#repeated),
         reportUnexpected(
-          'invented',
-          'Reads returned values that had not been added.',
+          new Suspicion('repeated', 'Reads returned values more than once.', true),
+          this.#repeated,
+        ),
+        reportUnexpected(
+          createWrongDataFinding('invented', 'Reads returned values that had not been added.'),
           this.#neverAdded,
         ),
         reportPartiallyReplicated(partiallyReplicated),
@@ -337,11 +339,6 @@ function describeMissing(
   return `${subject} ${status}: ${formatValueList(missing.map(({ value }) => value))}`;
 }
 
-/** Creates a finding that affects only the strict verdict. */
-function createStrictFinding(type: string, problem: string): Suspicion {
-  return new Suspicion(type, problem, true);
-}
-
 function recordUnexpected(
   unexpectedValues: UnexpectedValues,
   key: unknown,
@@ -353,22 +350,17 @@ function recordUnexpected(
   else if (!existing.process.includes(process)) existing.process.push(process);
 }
 
-function reportUnexpected(
-  type: string,
-  problem: string,
-  unexpectedValues: UnexpectedValues,
-): Suspicion {
-  const finding = createStrictFinding(type, problem);
+function reportUnexpected(finding: Suspicion, unexpectedValues: UnexpectedValues): Suspicion {
   for (const entry of unexpectedValues.values()) finding.add(entry);
   if (finding.count > 0) {
     const values = finding.evidence.map(({ value }) => value);
-    finding.sentence = `${problem.replace(/\.$/, '')}: ${formatValueList(values, finding.count)}`;
+    finding.sentence = `${finding.problem.replace(/\.$/, '')}: ${formatValueList(values, finding.count)}`;
   }
   return finding;
 }
 
 function reportPartiallyReplicated(elements: readonly Element[]): Suspicion {
-  const finding = createStrictFinding(
+  const finding = createWrongDataFinding(
     'hidden',
     'Values that Maelstrom does not count as lost, because the last read returned them, are missing from other final reads.',
   );

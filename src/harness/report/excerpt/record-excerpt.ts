@@ -1,4 +1,4 @@
-import type { Evidence, Rules } from '../../checkers/finding.ts';
+import { type Evidence, getFindingValidity, type Rules } from '../../checkers/finding.ts';
 import { hasType } from '../../checkers/finding-types.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import type { JournalLine, Transcript } from '../../results/read-journal.ts';
@@ -41,7 +41,7 @@ export function recordExcerpt(run: SavedRunRecord, rules: Rules): ExcerptRecordi
     }
   }
   const { findings } = run.results;
-  const failures = findings.filter((finding) => finding[rules] === false);
+  const failures = findings.filter((finding) => getFindingValidity(finding, rules) === false);
   for (const finding of [...failures, ...findings.filter((other) => hasType(other, 'hidden'))]) {
     const rule = attempt(() => chooseRule(finding, run));
     if (!rule) continue;

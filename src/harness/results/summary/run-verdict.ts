@@ -1,7 +1,12 @@
 import { getSentences } from '../../checkers/printable-result.ts';
 import { clip } from '../../../node/wire/quote.ts';
-import type { Finding, Rules, Validity } from '../../checkers/finding.ts';
-import type { Results, Verdict } from '../../checkers/checker.ts';
+import {
+  type Finding,
+  getFindingValidity,
+  type Rules,
+  type Validity,
+} from '../../checkers/finding.ts';
+import { getValidity, type Results, type Verdict } from '../../checkers/checker.ts';
 import { hasType, type FindingType } from '../../checkers/finding-types.ts';
 import { inferRules, type SavedRun } from '../saved-run.ts';
 
@@ -24,8 +29,15 @@ export interface ResultSummary {
   finding?: string;
 }
 
-function getValidity(results: Pick<Results, 'valid?' | 'strictly-valid?'>, rules: Rules): Validity {
-  return results[rules === 'strict' ? 'strictly-valid?' : 'valid?'];
+/** Ends the headline of a test that only the default rules keep from passing. */
+export const MAELSTROM_ACCEPTS = 'Maelstrom accepts this history';
+
+/** Returns whether the default rules decide the verdict, and keep a test from passing although Maelstrom would pass it. */
+export function overridesMaelstrom(
+  results: Parameters<typeof getValidity>[0],
+  rules: Rules,
+): boolean {
+  return rules === 'default' && results['valid?'] === true && getValidity(results, rules) !== true;
 }
 
 /**
@@ -38,11 +50,14 @@ export function summarizeResults(
 ): ResultSummary {
   const valid = getValidity(results, rules);
   const finding = putInvalidMessagesFirst(results.findings).find(
-    (item) => valid !== true && item[rules] === valid,
+    (item) => valid !== true && getFindingValidity(item, rules) === valid,
   );
   if (!finding) return { text: results.success ?? '' };
+  const text = formatWithCause(finding, finding.sentence ?? finding.problem);
   return {
-    text: formatWithCause(finding, finding.sentence ?? finding.problem),
+    text: overridesMaelstrom(results, rules)
+      ? `${text.replace(/\.$/, '')}. ${MAELSTROM_ACCEPTS}`
+      : text,
     finding: finding.type,
   };
 }

@@ -3,7 +3,6 @@ import { quote } from '../../../node/wire/quote.ts';
 import {
   type HarnessClock,
   type Nanoseconds,
-  NANOSECONDS_PER_MS,
   NANOSECONDS_PER_SECOND,
 } from '../../cluster/time/clock.ts';
 import type { Fault } from '../../faults/fault.ts';
@@ -73,10 +72,7 @@ export class RunMonitor {
     this.#context = context;
     const getNode = (process: number) => getNodeForProcess(process, options);
     const replyTimeoutMs = getReplyTimeoutMs(resolveTestWorkload(options), options.latency);
-    this.#loops = new LoopGuard(clock, (process) => {
-      const requestedAt = clock.now() - replyTimeoutMs * NANOSECONDS_PER_MS;
-      return this.#getFaultImpact(getNode(process), requestedAt) === 'own';
-    });
+    this.#loops = new LoopGuard(clock);
     this.#unresponsiveNodes = new UnresponsiveNodeDetector({
       clock,
       nodeIds: getTestNodeIds(options),
@@ -93,17 +89,25 @@ export class RunMonitor {
     return [this.#loops, this.#unresponsiveNodes, this.#messageGrowth];
   }
 
-  installLoopGuard(network: Network): void {
+  /** @param stop Ends the test, and receives the reason. */
+  installLoopGuard(network: Network, stop: (reason: string) => void): void {
     const { clock, options, schedule } = this.#context;
     const lasting = schedule.filter((fault) => isLasting(fault, options));
-    network.addFault('nodes', (message, plan) => {
+    let messageCount = 0;
+    network.addFault('nodes', (message) => {
+      // This bounds the memory and disk use of real processes. A simulation has `RunawayGuard`.
+      if (++messageCount > options.maxMessages && this.#loops.isConfirmed) {
+        stop(
+          `Message limit exceeded: the nodes sent each other more than ${options.maxMessages} messages. Check for an infinite message loop. If the traffic is expected, raise --max-messages.`,
+        );
+      }
       // A correct node keeps resending a growing backlog to a peer that never acknowledges it.
       const isUnanswerable = lasting.some(
         (fault) =>
           separates(fault, message.src, message.dest) &&
           this.#toWorkloadSeconds(clock.now()) >= fault.from,
       );
-      if (!isUnanswerable) this.#loops.disturb(message, plan);
+      if (!isUnanswerable) this.#loops.observe(message);
     });
   }
 
@@ -125,12 +129,7 @@ export class RunMonitor {
 
   /** Whether a message loop is suspected or confirmed. */
   get hasLoop(): boolean {
-    return this.#loops.finding.count > 0;
-  }
-
-  /** Whether the harness dropped messages to break a loop. */
-  get hasDroppedMessages(): boolean {
-    return this.#loops.dropped > 0;
+    return this.#loops.hasLoop;
   }
 
   /**
@@ -149,7 +148,7 @@ export class RunMonitor {
       true,
       true, // The nodes may share state outside the network, such as in a file.
     );
-    const loop = this.#loops.finding;
+    const loop = this.#loops.conclude();
     const { findings: timedOut, cycle } = this.#unresponsiveNodes.conclude(
       this.hasLoop ? { type: this.#loops.loopingType } : undefined,
     );
@@ -184,11 +183,15 @@ export class RunMonitor {
     return blocked;
   }
 
-  /** Returns summary rows that warn about a late reply or an overloaded host. */
-  getWarningRows(network: Network): CheckerSummaryLine[] {
+  /** Returns summary rows about a late reply, an overloaded host, or a loop that isn't among the findings. */
+  getWarningRows(network: Network, findings: readonly Finding[]): CheckerSummaryLine[] {
     const late: CheckerSummaryLine[] =
       this.#lateReply === undefined ? [] : [['late reply', this.#lateReply]];
-    return [...late, ...this.#getOverloadWarnings(network)];
+    const hasUnlistedLoop =
+      this.#loops.isConfirmed && !findings.some((finding) => hasType(finding, 'loop'));
+    const [loop] = hasUnlistedLoop ? (this.#loops.conclude().evidence[0]?.why ?? []) : [];
+    const loops: CheckerSummaryLine[] = loop === undefined ? [] : [['loop', loop]];
+    return [...late, ...loops, ...this.#getOverloadWarnings(network)];
   }
 
   #getOverloadWarnings({ lateness: { count, sumMs } }: Network): CheckerSummaryLine[] {

@@ -53,7 +53,7 @@ it('nodes that share a module can have a RegExp in a literal context', async () 
   expect(await getProblems(program)).toEqual([]);
 });
 
-it('a module that cannot be loaded twice gets a warning', async () => {
+it('a module that cannot be loaded twice makes the verdict unknown', async () => {
   const logs: string[] = [];
   const program: NodeProgram = {
     ...load(() => ({ view: { node: () => ({}), invariant: () => undefined } })),
@@ -65,7 +65,7 @@ it('a module that cannot be loaded twice gets a warning', async () => {
     onLog: (_, text) => logs.push(text),
   });
   expect([results['valid?'], logs[0]]).toEqual([
-    true,
+    'unknown',
     expect.stringContaining('share its variables, because it is locked'),
   ]);
 });

@@ -1,4 +1,4 @@
-import { Suspicion } from '../../finding.ts';
+import { createWrongDataFinding, Suspicion } from '../../finding.ts';
 import { findStrongComponents } from '../graph/strong-components.ts';
 import type { TransactionValue, Transaction } from '../transaction.ts';
 import type { IndexedHistory, TransactionWorkload } from '../transaction-workload.ts';
@@ -76,10 +76,9 @@ function findUnfilledReads<R>(
   { getValues }: Pick<TransactionWorkload<R>, 'getValues'>,
   transactions: readonly Transaction<R>[],
 ): Suspicion | undefined {
-  const unfilled = new Suspicion(
+  const unfilled = createWrongDataFinding(
     'unfilled',
     'Every read was empty, even after a write to the same key in the same transaction.',
-    true,
   );
   for (const { outcome, operations } of transactions) {
     if (outcome !== 'ok') continue;
