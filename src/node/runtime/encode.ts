@@ -46,7 +46,8 @@ function encode(
         ? encodeType(value)
         : encodeValue(value, stringify);
     if (text === undefined) continue; // omit the property, as `JSON.stringify` does
-    if (typeof value === 'object' && stringify === stringifyExact)
+    // An encoded value checks its own items, because its text can be long and is often sent again.
+    if (typeof value === 'object' && stringify === stringifyExact && !isEncoded(value))
       checkCollections(body, value, text);
     line += encodeKey(key) + text;
     encodeKey = encodeNextKey;

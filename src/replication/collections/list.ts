@@ -1,3 +1,5 @@
+import { checkCollections } from '../../node/wire/json/check-collections.ts';
+
 /** Append-only backing store shared by successive versions of a list. */
 interface ListStorage<T> {
   readonly items: T[];
@@ -72,12 +74,14 @@ export class List<T> {
   /**
    * Returns the list as a JSON string. The encoding is cached, so calling this method as the list
    * grows encodes each item only once.
+   *
+   * @throws TypeError if an item contains a `Map` or `Set`.
    */
   toJsonText(): string {
     const storage = this.#storage;
-    if (storage.encoded > this.length) return JSON.stringify(this);
+    if (storage.encoded > this.length) return stringifyItems(this.toJSON());
     if (storage.encoded < this.length) {
-      const newItemsJson = JSON.stringify(this.slice(storage.encoded)).slice(1, -1);
+      const newItemsJson = stringifyItems(this.slice(storage.encoded)).slice(1, -1);
       // `join` produces a flat string. Concatenation would build a rope that every read has to
       // traverse.
       storage.text = storage.encoded > 0 ? [storage.text, newItemsJson].join(',') : newItemsJson;
@@ -85,4 +89,10 @@ export class List<T> {
     }
     return `[${storage.text}]`;
   }
+}
+
+function stringifyItems(items: readonly unknown[]): string {
+  const json = JSON.stringify(items);
+  checkCollections(items, items, json);
+  return json;
 }

@@ -2,6 +2,7 @@ import { expect, it } from '@jest/globals';
 import { encodeMessage } from '../../../../src/node/runtime/encode.ts';
 import { copyJson, copyMessageBody } from '../../../../src/node/wire/json/copy-json.ts';
 import type { Body } from '../../../../src/node/wire/message.ts';
+import { List } from '../../../../src/replication/collections/list.ts';
 import { encodeJsonBody } from '../../../../src/service/http/encode-json-body.ts';
 import fc from '../../../support/fast-check.ts';
 
@@ -19,7 +20,6 @@ const wrapper = fc.constantFrom<[string, (item: unknown) => unknown]>(
   ['/200', (item) => [...Array(200).keys(), item]],
   ['/item', (item) => new Box(item)],
   ['/0', (item) => ({ toJSON: () => [item] })],
-  ['/0', (item) => ({ toJSON: () => [item], toJsonText: () => JSON.stringify([item]) })],
 );
 const collection = fc.constantFrom(new Set([1]), new Map(), new Map([[1, 2]]).keys());
 const harmless = fc.constantFrom({}, '{}', Object.assign(new Set([1]), { toJSON: () => [1] }));
@@ -41,6 +41,14 @@ it.each<[string, (body: Body) => unknown]>([
   ['an HTTP response', encodeJsonBody],
 ])('%s refuses a Map or Set anywhere in a message, and names its place', (_, encode) => {
   expect(() => fc.assert(refusesExactlyCollections(encode))).not.toThrow();
+});
+
+it('a process refuses a Set in a List, which caches its JSON', () => {
+  const encode = (items: unknown) =>
+    encodeMessage({ src: 'n0', dest: 'n1', body: { type: 'put', items } });
+  const list = List.of<unknown>([{}]);
+  expect(encode(list)).toContain('"items":[{}]');
+  expect(() => encode(list.append(new Set()))).toThrow('contains a Set');
 });
 
 it('the property catches an encoder without the check', () => {
