@@ -1,4 +1,4 @@
-import type { AnyActor } from 'xstate';
+import type { AnyActor, AnyEventObject } from 'xstate';
 import { getCurrentSnapshot, isStopped } from './actor-internals.ts';
 import type { InterpreterScope, Transition } from './interpreter-internals.ts';
 
@@ -50,5 +50,61 @@ export function watchMailbox(actor: AnyActor, onEnter: () => void, onLeave: () =
     } finally {
       onLeave();
     }
+  };
+}
+
+/** The callbacks of `watchIgnoredEvents`. */
+interface IgnoredEventListener {
+  /** Called after a running machine has processed an event without taking a transition. */
+  onIgnored(actor: AnyActor, event: AnyEventObject): void;
+  /** Called before the root and its descendants stop. */
+  onStop(): void;
+}
+
+/**
+ * Detects the events that machines ignore, in a system that reports its microsteps. Returns a
+ * function to call with each machine actor of the system, including the root.
+ */
+export function watchIgnoredEvents(
+  root: AnyActor,
+  { onIgnored, onStop }: IgnoredEventListener,
+): (actor: AnyActor) => void {
+  const system = root.system as unknown as System;
+  const { onMicrostep } = system;
+  let count = 0;
+  system.onMicrostep = (transitions, actor, context, event) => {
+    count++;
+    onMicrostep?.(transitions, actor, context, event);
+  };
+  return (actor) => {
+    const { mailbox } = actor as unknown as { mailbox?: { _process(event: AnyEventObject): void } };
+    if (!mailbox) return;
+    const { _process: process } = mailbox;
+    mailbox._process = (event) => {
+      if (actor === root && event.type === 'xstate.stop') onStop();
+      const before = count;
+      process(event);
+      if (count === before && actor.getSnapshot().status === 'active') onIgnored(actor, event);
+    };
+  };
+}
+
+/** The callbacks of `watchTimers`. The ID of an `after` timer is the type of its event. */
+interface TimerListener {
+  onSchedule(target: AnyActor, type: string): void;
+  onCancel(source: AnyActor, id: string): void;
+}
+
+/** Reports the delayed events that the actors of a system schedule or cancel. */
+export function watchTimers(root: AnyActor, { onSchedule, onCancel }: TimerListener): void {
+  const { scheduler } = root.system;
+  const { schedule, cancel } = scheduler;
+  scheduler.schedule = (source, target, event, delay, id) => {
+    onSchedule(target as AnyActor, event.type);
+    schedule(source, target, event, delay, id);
+  };
+  scheduler.cancel = (source, id) => {
+    onCancel(source as AnyActor, id);
+    cancel(source, id);
   };
 }

@@ -3,6 +3,7 @@ import { createControlRules } from './control-rules.ts';
 import { COUNTER_RULES } from './counter-rules.ts';
 import { EXCERPT_RULES } from './excerpt-rules.ts';
 import { Facts, type Transcript } from './facts.ts';
+import { IGNORED_RULES } from './ignored-rules.ts';
 import { LASTING_RULES } from './lasting-rules.ts';
 import { LOSS_RULES } from './loss-rules.ts';
 import { ORIGIN_RULES } from './origin-rules.ts';
@@ -80,6 +81,7 @@ export async function auditOutput(output: Output): Promise<Statement[]> {
       EXPLORE_RULES,
       SHARED_RULES,
       REPLY_RULES,
+      IGNORED_RULES,
       EXCERPT_RULES,
       REPORT_RULES,
       LASTING_RULES,
