@@ -35,14 +35,21 @@ it("maelstate waits for a module's delayed write", async () => {
 
 const oneNode = '-w echo --bin node.ts --node-count 1';
 
-it.each([
-  ['test --simulate', 1],
-  ['verify', 1],
-  ['explore --runs 20 --jobs 1', 254],
-])('maelstate %s fails if the node calls process.exit(0)', async (command, status) => {
-  writeFileSync(join(cli.folder, 'node.ts'), createEchoSource('process.exit(0)'));
-  expect(await cli.run(`${command} ${oneNode}`.split(' '))).toMatchObject({
-    status,
+it.each(['test --simulate', 'verify', 'explore --runs 2 --jobs 1 --shrink-time 1'])(
+  'maelstate %s is invalid if the node calls process.exit(0)',
+  async (command) => {
+    writeFileSync(join(cli.folder, 'node.ts'), createEchoSource('process.exit(0)'));
+    expect(await cli.run(`${command} ${oneNode}`.split(' '))).toMatchObject({
+      status: 1,
+      stdout: expect.stringMatching(/INVALID[^]*called process\.exit\(0\)/),
+    });
+  },
+);
+
+it('maelstate fails if the top-level code of a module calls process.exit(0)', async () => {
+  writeFileSync(join(cli.folder, 'node.ts'), `${echo}\nprocess.exit(0);`);
+  expect(await cli.run(`test --simulate ${oneNode}`.split(' '))).toMatchObject({
+    status: 1,
     stderr: expect.stringContaining('process.exit()'),
   });
 });

@@ -75,7 +75,10 @@ it('explore --fail-fast skips the remaining runs and shrinks the first failure',
 });
 
 it('explore keeps an earlier summary if it ends without a result', async () => {
-  writeFileSync(join(cli.folder, 'exit.ts'), createEchoSource('process.exit(1)'));
+  writeFileSync(
+    join(cli.folder, 'exit.ts'),
+    `import { isMainThread } from 'node:worker_threads';\n${createEchoSource('0')}\nif (!isMainThread) process.exit(1);`,
+  );
   writeFileSync(join(cli.folder, 'summary.json'), 'earlier');
   const { status } = await cli.run(
     'explore -w echo --bin exit.ts --runs 1 --out summary.json'.split(' '),

@@ -14,14 +14,23 @@ interface TimerOptions {
 }
 
 /**
- * Installs fakes for the clocks, random number generators, and timers in Node.js built-in modules.
+ * Installs fakes for the clocks, random number generators, and timers in Node.js built-in modules,
+ * and for `process.exit`.
  */
 export function installBuiltinModuleFakes(): void {
   replaceTimers(timers);
   replaceTimerPromises();
   installForNodeCode(listRandomFakes(crypto));
   replaceProcessClocks();
+  patchForNodeCode(process, 'exit', exitNode);
   syncBuiltinESMExports(); // Update named ESM imports too.
+}
+
+/** Ends the node instead of the process that tests it, even if the node catches the error. */
+function exitNode(sandbox: Sandbox, code?: unknown): never {
+  const error = new Error(`The node called process.exit(${code ?? ''}). A node must keep running`);
+  sandbox.crash(error);
+  throw error;
 }
 
 function replaceTimerPromises(): void {
