@@ -16,7 +16,7 @@ const resolver =
   compiler && new ImportResolver((await import('rolldown/experimental')).ResolverFactory);
 
 /**
- * Node.js `resolve` hook. Resolves the imports that Node.js rejects as the bundler does. `nextResolve`
+ * Node.js `resolve` hook. Resolves imports as the bundler does. `nextResolve`
  * returns a promise in Node.js versions that have no synchronous hooks.
  */
 export function resolve<R>(
@@ -26,12 +26,19 @@ export function resolve<R>(
 ): R {
   const { parentURL } = context;
   if (!parentURL?.startsWith('file:')) return nextResolve(specifier, context);
+  const importer = fileURLToPath(parentURL);
+  const conditions = [...context.conditions];
+  const isRequire = conditions.includes('require');
+  const resolveFile = (path: string) =>
+    nextResolve(isRequire ? path : pathToFileURL(path).href, context);
+  // If Node.js can import a path, the bundler loads the same file. See also `isUrlLookup`.
+  const isExact = !isRequire && /^[./]/.test(specifier);
+  const override = isExact ? undefined : resolver?.findOverride(specifier, importer);
+  if (override !== undefined) return resolveFile(override);
   const resolveFallback = (error: unknown) => {
-    const importer = fileURLToPath(parentURL);
-    const conditions = [...context.conditions];
     const path = resolver?.findFallback(specifier, importer, conditions);
     if (path === undefined || isUrlLookup(error, specifier, importer)) throw error;
-    return nextResolve(conditions.includes('require') ? path : pathToFileURL(path).href, context);
+    return resolveFile(path);
   };
   try {
     const result = nextResolve(toSourceSpecifier(specifier, parentURL), context);
