@@ -36,8 +36,6 @@ const languages: [interpreter: RegExp, words: LanguageSnippets][] = [
  * @param bin The node's executable, or the interpreter of a script in `args`.
  */
 export function getLoggingHint(bin: string, args: readonly string[] = []): string {
-  if (basename(bin) === 'npm' && !args.some((arg) => arg === '--silent' || arg === '-s'))
-    return "Pass --silent to npm, which otherwise prints the script's name to stdout.";
   const log = findLanguageSnippets(bin, args)?.log;
   return `Write logs to stderr${log ? `: use ${log}` : ''}.`;
 }

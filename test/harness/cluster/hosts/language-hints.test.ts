@@ -37,13 +37,6 @@ describe('getLoggingHint', () => {
     expect(getFlushHint('/bin/python3', ['-m', 'app.main'])).toMatch(/flush=True/);
   });
 
-  it('suggests --silent only for an npm command without it', () => {
-    const npm = join(folder, 'npm');
-    writeFileSync(npm, '#!/usr/bin/env node\n');
-    expect(getLoggingHint(npm, ['start'])).toMatch(/^Pass --silent to npm/);
-    expect(getLoggingHint(npm, ['start', '--silent'])).toMatch(/console\.error/);
-  });
-
   it('detects the language from the interpreter, even if the interpreter is a shell shim', () => {
     const script = join(folder, 'node.py');
     const shim = join(folder, 'python3');
