@@ -17,7 +17,7 @@ export interface Transcript {
   journal: any[];
   loadBeganAt: number;
   /** Used only to tell which finding a control run is about, and for other kinds of failure. */
-  results: { findings: { type: string; evidence: { isTried?: boolean }[] }[] };
+  results: { 'valid?': unknown; findings: { type: string; evidence: { isTried?: boolean }[] }[] };
 }
 
 /** All times are in seconds since the workload started. */

@@ -61,8 +61,16 @@ const KIND_BY_EFFECT: Record<string, string> = {
 };
 
 const getReaders = (facts: Facts) => distinct(facts.finalReads.map(({ node }) => node));
-const getFailedReads = (facts: Facts) =>
-  facts.operations.filter(({ isFinal, outcome }) => isFinal && outcome !== 'ok');
+
+/** A client can retry its final read, so only its last attempt counts. */
+function getFailedReads({ operations }: Facts) {
+  const attempts = operations.filter(({ isFinal }) => isFinal);
+  return attempts.filter(
+    (read) =>
+      read === attempts.findLast(({ worker }) => worker === read.worker) &&
+      !attempts.some(({ worker, outcome }) => worker === read.worker && outcome === 'ok'),
+  );
+}
 
 /** Advice and definitions, which state no fact about the run. */
 const ADVICE = [
@@ -173,6 +181,10 @@ export const SHARED_RULES: Rule[] = [
   rule(
     'Some faults had no effect, so this test does not show whether the nodes tolerate them',
     ({ facts }) => facts.transcript.schedule.some(({ kind }) => countEffects(facts, kind)[0] === 0),
+  ),
+  rule(
+    'Maelstrom accepts this history',
+    ({ facts }) => facts.transcript.results['valid?'] === true,
   ),
   rule('No partition dropped a message', ({ facts }) => countEffects(facts, 'partition')[0] === 0),
   rule('The faults had no effect', ({ facts }) =>
