@@ -14,17 +14,19 @@ import {
 /** Resolves an action from a machine config or from `enqueue` to its executable form. */
 export function prepareAction(action: Action, machine: AnyStateMachine): PreparedAction {
   if (action === undefined || action === null) return new MissingActionStep(action);
-  const name = typeof action === 'string' ? action : (action as { type: string }).type;
   const implementation =
-    typeof action === 'function' ? action : getImplementations(machine).actions[name];
+    typeof action === 'function' ? action : getImplementations(machine).actions[getName(action)];
   const paramsSource = typeof action === 'object' && 'params' in action ? action : undefined;
-  if (!implementation) return new CustomStep(undefined, paramsSource, name);
+  if (!implementation) return new CustomStep(undefined, paramsSource, getName(action as string));
   if (!('resolve' in implementation)) return new CustomStep(implementation, paramsSource);
   const builtin = implementation as ActionFunction & BuiltinAction;
   if (builtin.type === ASSIGN) return new AssignStep(builtin as never, paramsSource);
   if (builtin.type === ENQUEUE_ACTIONS) return new EnqueueStep(builtin as never, paramsSource);
   return new BuiltinStep(builtin, builtin, paramsSource);
 }
+
+const getName = (action: string | { type: string }) =>
+  typeof action === 'string' ? action : action.type;
 
 /** The action object that supplies `params`, if the action was referenced with parameters. */
 type ParamsSource = { params?: unknown } | undefined;
