@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
@@ -33,6 +33,13 @@ export default defineNode({
 });`;
 
 describe('maelstate build', () => {
+  it('says how to load a package that fails in strict mode', () => {
+    mkdirSync(join(directory, 'node_modules/leaky'), { recursive: true });
+    writeFileSync(join(directory, 'node_modules/leaky/index.js'), 'module.exports = leak = 1;');
+    writeFileSync(join(directory, 'leaky.mjs'), `import 'leaky';\n${sizeLimitedSource}`);
+    expect(build('leaky.mjs').stderr).toMatch(/package "leaky"[^]*strict mode.*createRequire/);
+  });
+
   it('builds a single file that replaces a previous build and runs under any package type', () => {
     for (const _ of [1, 2]) {
       expect(build(echo)).toMatchObject({
