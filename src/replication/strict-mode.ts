@@ -1,0 +1,83 @@
+import { callHandler, discardPromise } from './call-handler.ts';
+
+/*
+ * Outside of strict mode, JavaScript ignores a write to a frozen object, so a handler's request would
+ * succeed without that write. Only a running function reveals its mode: V8 hides the function of a
+ * stack frame that is in strict mode, and of every frame below it.
+ */
+
+type AnyFunction = (...args: any[]) => unknown;
+
+/** Matches a function that reads an argument before its body starts, such as `(map, { key }) => …`. */
+const DESTRUCTURES = /^[\w$ ]*\((?:\s*[\w$]+\s*,){0,2}\s*\{\s*[\w$]/;
+
+/** Lists the functions that led to the running function `callee`, up to the first one in strict mode. */
+function listSloppyCallers(callee: AnyFunction): unknown[] {
+  const { prepareStackTrace } = Error;
+  const holder: { stack?: unknown } = {};
+  // The top-level code of a script has no function, but it has a `this`.
+  const list = (_: Error, frames: NodeJS.CallSite[]) =>
+    frames.map((frame) => frame.getFunction() ?? frame.getThis()).filter(Boolean);
+  Reflect.set(Error, 'prepareStackTrace', list);
+  Error.captureStackTrace?.(holder, callee);
+  const { stack } = holder;
+  Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
+  return Array.isArray(stack) ? stack : [];
+}
+
+/** Returns `undefined` if finding out would run the handler's body. */
+function isSloppy(handler: AnyFunction): boolean | undefined {
+  if (Object.hasOwn(handler, 'caller')) return true;
+  if (!DESTRUCTURES.test(Function.prototype.toString.call(handler))) return undefined;
+  let callers: unknown[] = [];
+  const get = () => {
+    callers = listSloppyCallers(get);
+    throw callers;
+  };
+  const argument = new Proxy({}, { get });
+  callHandler('', () => discardPromise(handler(argument, argument, argument)));
+  return callers.includes(handler);
+}
+
+const createError = (type: string) =>
+  new TypeError(
+    `The ${type} handler must be in JavaScript's strict mode, or a write to a frozen object is silently lost. ` +
+      "Add 'use strict' to the top of its file, and of the file that defines the service. " +
+      "If you bundle the application as CommonJS, write an ES module instead, or add 'use strict' as the bundler's banner.",
+  );
+
+/**
+ * Checks a service's handlers without running them. If a handler doesn't reveal its mode, the mode of
+ * the code that defines the service counts.
+ *
+ * @param define The running function that the application has called.
+ * @throws TypeError if a handler isn't in strict mode.
+ */
+export function requireStrictMode(handlers: object, define: AnyFunction): void {
+  const isCallerSloppy = listSloppyCallers(define).length > 0;
+  for (const [type, handler] of Object.entries(handlers))
+    if (typeof handler === 'function' && (isSloppy(handler) ?? isCallerSloppy))
+      throw createError(type);
+}
+
+/**
+ * Wraps a handler that `requireStrictMode` may have missed, because another file defines it. Its mode
+ * is checked when it first reads a property of its first argument.
+ *
+ * @param allowsProxy Returns whether a proxy can stand for that argument.
+ */
+export function checkModeOnFirstRead<H extends AnyFunction>(
+  type: string,
+  handler: H,
+  allowsProxy: (value: unknown) => boolean,
+): H {
+  if (isSloppy(handler) === false) return handler;
+  let isChecked = false;
+  const get = (target: object, key: string | symbol) => {
+    if (!isChecked && listSloppyCallers(get).includes(handler)) throw createError(type);
+    isChecked = true;
+    return Reflect.get(target, key);
+  };
+  return ((value, request) =>
+    handler(isChecked || !allowsProxy(value) ? value : new Proxy(value, { get }), request)) as H;
+}
