@@ -56,15 +56,18 @@ describe.each(Object.entries(engines))('a %s handler', (_, define) => {
     expect(await node.ask({ type: 'write' })).toMatchObject(rejection);
     expect((await node.ask({ type: 'read' })).value).toBe(1);
   });
+});
 
-  test('that returns a change for a read gets one warning for each request type', async () => {
-    const node = start((result) => result);
-    for (const type of ['write', 'read', 'mistakenRead', 'otherMistakenRead', 'mistakenRead'])
-      expect((await node.ask({ type })).type).toBe(`${type}_ok`);
-    expect((await node.ask({ type: 'read' })).value).toBe(1);
-    expect(node.logs).toEqual([
-      expect.stringMatching(/\.mistakenRead returned .* isRead /),
-      expect.stringMatching(/\.otherMistakenRead returned .* isRead /),
-    ]);
-  });
+test('a Raft handler that returns a change for a read gets one warning for each request type', async () => {
+  const node = startNode(
+    engines.Raft((result) => result),
+    { nodeIds: ['n0'] },
+  ) as any;
+  for (const type of ['write', 'read', 'mistakenRead', 'otherMistakenRead', 'mistakenRead'])
+    expect((await node.ask({ type })).type).toBe(`${type}_ok`);
+  expect((await node.ask({ type: 'read' })).value).toBe(1);
+  expect(node.logs).toEqual([
+    expect.stringMatching(/\.mistakenRead returned .* isRead /),
+    expect.stringMatching(/\.otherMistakenRead returned .* isRead /),
+  ]);
 });

@@ -10,6 +10,7 @@ const createValue = {
   text: (id) => `${id}`.padEnd(length, 'x'),
   object: (id) => ({ text: `${id}`.padEnd(length, 'x') }),
   wideObject: (id) => ({ text: `${id}`.padEnd(length, '€') }),
+  halves: () => Array.from({ length }, (_, index) => (index % 9) + 0.5),
   fractions: (id) => Array.from({ length }, (_, index) => (id + index) / 7),
 }[shape];
 
@@ -38,6 +39,9 @@ function put(map, getKey) {
 for (let count = 0; count < overwrites; count++)
   for (const map of maps) await put(map, (id) => `busy${id % batchSize}`);
 
+// A full map still accepts a change that shrinks a large value.
+if (plan.watches) await maps[0].put({ change: { large: 'x'.repeat(5000) } });
+
 let [keyCount, code] = [0, undefined];
 try {
   for (let turn = 0; ; turn++, keyCount += batchSize)
@@ -57,5 +61,16 @@ async function readAll(name) {
 
 const statuses = new Set();
 for (const name of [...names, ...names]) statuses.add(await readAll(name));
+
+/** A consumer still holds a reply while the watcher reads the next one. */
+async function watchAll(map) {
+  const replies = map.watch({ type: 'all' });
+  const { value: first } = await replies.next();
+  await map.put({ change: { large: 0 } });
+  const { value: second } = await replies.next();
+  if (first.map.large === second.map.large) throw new Error('The watcher missed a change');
+}
+
+if (plan.watches) await watchAll(maps[0]);
 await group.close();
 process.stdout.write(JSON.stringify({ keyCount, code, statuses: [...statuses] }));

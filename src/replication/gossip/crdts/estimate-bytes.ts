@@ -6,13 +6,11 @@ const BYTES = { object: 64, primitive: 24, shortPrimitive: 12 };
  *
  * @param copies How often the heap holds each string.
  */
-export function estimateBytes(given: unknown, copies: number): number {
-  // An object with `toJSON` can have other properties, including references to its parent.
-  const value = hasToJson(given) ? given.toJSON() : given;
+export function estimateBytes(value: unknown, copies: number): number {
   if (typeof value === 'string')
     return BYTES.primitive + copies * value.length * (/[\u0100-\uffff]/.test(value) ? 2 : 1);
-  // Formatting a timestamp would be slow.
-  if (typeof value === 'number' && (value > 9999 || String(value).length > 4))
+  // In a frozen array, even a short fraction is a separate object.
+  if (typeof value === 'number' && (value > 9999 || value < -999 || !Number.isInteger(value)))
     return BYTES.primitive;
   if (typeof value !== 'object' || value === null) return BYTES.shortPrimitive;
   if (Array.isArray(value))
@@ -22,6 +20,3 @@ export function estimateBytes(given: unknown, copies: number): number {
     bytes += estimateBytes(name, copies) + estimateBytes(Reflect.get(value, name), copies);
   return bytes;
 }
-
-const hasToJson = (value: unknown): value is { toJSON(): unknown } =>
-  typeof value === 'object' && typeof (value as { toJSON?: unknown } | null)?.toJSON === 'function';

@@ -14,7 +14,7 @@ const directory = mkdtempSync(join(tmpdir(), 'capacity-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 interface Plan {
-  shape: 'text' | 'object' | 'wideObject' | 'fractions';
+  shape: 'text' | 'object' | 'wideObject' | 'fractions' | 'halves';
   length: number;
   /** The number of keys in a change. */
   batchSize?: number;
@@ -23,6 +23,8 @@ interface Plan {
   overwrites?: number;
   ttlMs?: number;
   dataDir?: string;
+  /** Whether a watcher reads all data too. */
+  watches?: boolean;
   /** The start of each new key. */
   prefix?: string;
 }
@@ -58,6 +60,10 @@ it.each(some(rows, 1))(
     expect(await fill({ ...plan, dataDir, overwrites: 0, prefix: 'n' })).toBe(0);
   },
 );
+
+it('a watcher of a full map needs no copy of its values', async () => {
+  expect(await fill({ shape: 'halves', length: 1000, watches: true })).toBeGreaterThan(2000);
+});
 
 it('four maps of one process reject changes before they fill its heap', async () => {
   expect(await fill({ shape: 'text', length: 20_000, mapCount: 4 })).toBeGreaterThan(1280);

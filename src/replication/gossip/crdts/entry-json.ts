@@ -1,0 +1,80 @@
+import type { Json } from 'maelstate';
+
+/*
+ * Peers and the disk get an entry as JSON, so the node that writes it must hold exactly that JSON, and
+ * no handler may modify it later.
+ */
+
+/** Leaves room around a request, which can have 500 levels. A cycle also reaches this limit. */
+const MAX_DEPTH = 1000;
+
+/** The brand of a request's `ExactNumber`, whose digits messages and the disk preserve. */
+const EXACT_NUMBER = Symbol.for('maelstate.exactNumber');
+
+/** Accepts the objects of other realms too, such as those of a Jest test. */
+export function isPlainObject(value: unknown): value is Record<string, unknown> {
+  if (typeof value !== 'object' || value === null) return false;
+  const prototype = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || !prototype || !Object.getPrototypeOf(prototype);
+}
+
+/** Describes a value for an error message, as in `an instance of Date`. */
+export function describeValue(value: unknown): string {
+  if (value === undefined || value === null || typeof value === 'number') return String(value);
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  return `an instance of ${value.constructor?.name || 'a class'}`;
+}
+
+/**
+ * Returns the value that a JSON round trip would give. It shares no object with the handler.
+ *
+ * @throws TypeError if the round trip would lose anything but `undefined` or the sign of 0.
+ */
+export function copyEntry(value: unknown, depth = 0): Json {
+  if (typeof value === 'string' || typeof value === 'boolean') return value;
+  if (Number.isFinite(value)) return (value as number) + 0;
+  if (value === null || value === undefined) return null;
+  if (depth === MAX_DEPTH)
+    throw new TypeError(
+      `A change must be JSON, but it has a cycle or more than ${MAX_DEPTH} levels. Store IDs instead of links.`,
+    );
+  if (Array.isArray(value)) {
+    // oxlint-disable-next-line no-new-array -- `push` would leave room for more items
+    const items = new Array<Json>(value.length);
+    for (let index = 0; index < items.length; index++)
+      items[index] = copyEntry(value[index], depth + 1);
+    return items;
+  }
+  if (isPlainObject(value)) {
+    const copy: Record<string, Json> = {};
+    for (const name of Object.keys(value)) {
+      const child = value[name];
+      if (child === undefined) continue;
+      // Without an own property, assigning to `__proto__` would set the prototype.
+      if (name === '__proto__')
+        Object.defineProperty(copy, name, { writable: true, enumerable: true, configurable: true });
+      copy[name] = copyEntry(child, depth + 1);
+    }
+    return copy;
+  }
+  if (EXACT_NUMBER in Object(value)) return value as Json;
+  throw new TypeError(
+    `A change must be JSON, but it contains ${describeValue(value)}. Convert that to a string, a finite number, an array, or a plain object.`,
+  );
+}
+
+/** Freezes plain objects and arrays at every depth. */
+export function freezeJson<T>(value: T): T {
+  if (Array.isArray(value)) for (const item of value) freezeJson(item);
+  else if (isPlainObject(value)) for (const name of Object.keys(value)) freezeJson(value[name]);
+  else return value;
+  return Object.freeze(value);
+}
+
+/** @throws TypeError unless a map's change is a plain object. `Object.keys` finds nothing in a `Map`. */
+export function listChangedKeys(change: object): string[] {
+  if (isPlainObject(change)) return Object.keys(change);
+  throw new TypeError(
+    `A change of a map must be an object such as { [key]: value }, but it is ${describeValue(change)}`,
+  );
+}

@@ -1,0 +1,67 @@
+import { describe, expect, test } from '@jest/globals';
+import { Json, request } from 'maelstate';
+import { defineReplicated, lastWriterWins } from 'maelstate/gossip';
+import { defineService } from 'maelstate/raft';
+import { startNode } from 'maelstate/testing';
+
+/** Evaluates an expression outside of strict mode, as a CommonJS file without the directive would. */
+const evaluateSloppy = (code: string, ...args: unknown[]) =>
+  new Function('...args', `return ${code}`)(...args);
+
+const requests = { put: request({ key: Json }) };
+const REFUSAL = /The put handler must be in JavaScript's strict mode.*'use strict'.*bundler/;
+
+describe.each([
+  [
+    'defineReplicated',
+    defineReplicated,
+    (put: unknown) => ({ requests, value: lastWriterWins(), answer: { put } }),
+  ],
+  ['defineService', defineService, (put: unknown) => ({ requests, initial: {}, apply: { put } })],
+] as [string, (spec: any) => unknown, (put: unknown) => object][])('%s', (_, define, toSpec) => {
+  const defineSloppily = (put: unknown) => evaluateSloppy('args[0](args[1])', define, toSpec(put));
+  const forms = [
+    '(state, { key }) => args[0].push(key)',
+    'async ({ total }) => args[0].push(total)',
+    '({ put(state, { key = args[0].push(1) }) {} }).put',
+    'function (state, request) { args[0].push(1); }',
+  ];
+
+  test.each(forms)('refuses the sloppy handler %s without running it', (form) => {
+    const calls: unknown[] = [];
+    expect(() => define(toSpec(evaluateSloppy(form, calls)))).toThrow(REFUSAL);
+    expect(calls).toEqual([]);
+  });
+
+  test('refuses a handler of any form if sloppy code defines the service', () => {
+    expect(() => defineSloppily(evaluateSloppy('(state, request) => ({})'))).toThrow(REFUSAL);
+  });
+
+  test('accepts strict handlers without running them, even if they call sloppy code', () => {
+    const calls: unknown[] = [];
+    const get = evaluateSloppy('(object) => object.key');
+    define(toSpec((state: object) => calls.push(1, get(state))));
+    define(toSpec(async (_state: object, { key }: any) => calls.push(key)));
+    defineSloppily((_state: object, { key }: any) => calls.push(key));
+    expect(calls).toEqual([]);
+  });
+});
+
+test('a sloppy handler that passes the check of its definition fails when it reads a map', async () => {
+  const bump = evaluateSloppy(
+    '(map, request) => (map.stats.count++, { change: { stats: map.stats }, reply: {} })',
+  );
+  const node = startNode(
+    defineReplicated({
+      requests: { open: request(), put: request() },
+      value: lastWriterWins(),
+      answer: { open: () => ({ change: { stats: { count: 0 } }, reply: {} }), put: bump },
+    }),
+  );
+  await node.ask({ type: 'open' });
+  for (let count = 0; count < 2; count++)
+    expect(await node.ask({ type: 'put' })).toMatchObject({
+      code: 14,
+      text: expect.stringMatching(REFUSAL),
+    });
+});
