@@ -1,9 +1,10 @@
-import { InvalidExportError } from './usage-error.ts';
+import { UsageError } from './usage-error.ts';
 
 /** The names that would change a result if they were ignored, and their replacements. */
 const REPLACEMENTS = {
   'machine module': { hidden: 'redact', beginsBy: 'createOn' },
   service: { hidesRefusal: 'hidesRejection', patienceMs: 'leaderWaitTimeoutMs' },
+  view: { problem: 'invariant', misstep: 'transitionInvariant' },
   workload: { createJudge: 'createChecker' },
   client: { patienceMs: 'totalTimeoutMs' },
 };
@@ -15,12 +16,10 @@ export const REMOVED_OPTIONS = {
   leaderWaitTimeout: 'patience',
 };
 
-/** @throws InvalidExportError if an object has a removed name */
+/** @throws UsageError if an object has a removed name */
 export function rejectRemovedNames(kind: keyof typeof REPLACEMENTS, object: object): void {
   for (const [name, replacement] of Object.entries(REPLACEMENTS[kind])) {
     if (Reflect.get(object, name) !== undefined)
-      throw new InvalidExportError(
-        `A ${kind} no longer has "${name}". Rename it to "${replacement}".`,
-      );
+      throw new UsageError(`A ${kind} no longer has "${name}". Rename it to "${replacement}".`);
   }
 }

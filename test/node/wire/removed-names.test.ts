@@ -5,6 +5,7 @@ import { serve } from 'maelstate/service';
 import { simulate } from 'maelstate/testing';
 import { createMachine } from 'xstate';
 import echo from '../../../machines/echo/echo.ts';
+import { validateView } from '../../../src/harness/cluster/simulated-node/validate-view.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
 import { toServiceDefinition } from '../../../src/service/service-definition.ts';
@@ -17,6 +18,7 @@ it.each([
   ['createOn', () => serve({ default: order, beginsBy: 'PUT' })],
   ['hidesRejection', () => defineService({ ...service, hidesRefusal: () => true })],
   ['leaderWaitTimeoutMs', () => defineService({ ...service, patienceMs: 1 })],
+  ['invariant', () => validateView(Object.create({ node: () => ({}), problem: () => 'no' }))],
   ['totalTimeoutMs', () => connect('order', { patienceMs: 1 })],
   [
     'createChecker',

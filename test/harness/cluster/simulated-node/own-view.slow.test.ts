@@ -20,6 +20,7 @@ const accepted = {
   'a variable in view.node': `lead: () => ++total, show: () => total > 0, count: countTrue`,
   'a local name that a variable also has': `lead: () => ++total > 0, count(roles) { const total = countTrue(roles); return { total }.total; }`,
   'a package with a cache': `lead: () => cached('leader'), count: (roles) => roles.filter((role) => role === cached('leader')).length`,
+  'a built-in module': `lead: () => ['leader'], count: (roles) => roles.filter((role) => isDeepStrictEqual(role, ['leader'])).length`,
   'built-in collections': `lead: () => new Set([new Date(0)]), count: countTrue`,
 };
 
@@ -27,7 +28,7 @@ const refusedSummaries = {
   'an instance of Leader': `lead: () => [new Leader()], count: (roles) => roles.filter((role) => role?.[0] instanceof Leader).length`,
   'Symbol(leader)': `lead: () => Object.freeze({ LEADER }), count: (roles) => roles.filter((role) => role?.LEADER === LEADER).length`,
   'a function': `lead: () => isLeader, count: (roles) => roles.filter((role) => role === isLeader).length`,
-  'an object that a check also uses': `lead: () => ROLES, count: (roles) => roles.filter((role) => role === ROLES).length`,
+  'an object from "ROLES", which a check also uses': `lead: () => ROLES, count: (roles) => roles.filter((role) => role === ROLES).length`,
 };
 
 const refusedVariables = {
@@ -40,6 +41,9 @@ const refusedVariables = {
   tracker: `lead: () => tracker.add(), count: () => tracker.count()`,
   count: `lead: () => tracker.add(), count: tracker.count.bind(tracker)`,
   secret: `lead: () => secret.add(), count: () => secret.count()`,
+  tagged: `lead: () => ++tagged[LEADER], count: () => tagged[LEADER]`,
+  wrapped: `lead: () => ++wrapped, count: wrap(() => wrapped)`,
+  unpacked: `lead: () => ([unpacked] = [2]).length, count: () => unpacked`,
   seen: `lead: () => true, count: (roles) => Math.max(seen.push(0) && 0, countTrue(roles))`,
   RANDOM: `lead: () => RANDOM, count: (roles) => roles.filter((role) => role === RANDOM).length`,
 };
@@ -48,7 +52,8 @@ const ways = Object.entries({ ...accepted, ...refusedSummaries, ...refusedVariab
 const source = `
 import { defineProtocol, Json, reply, request } from 'maelstate';
 import { assign, setup } from 'xstate';
-import cached from 'cached';
+import { isDeepStrictEqual } from 'node:util';
+import { cached, wrap } from 'cached';
 
 const ROLES = ['follower', 'leader'];
 const LEADER = Symbol('leader');
@@ -57,7 +62,10 @@ function isLeader(role) { return role === ROLES[1]; }
 const countTrue = (roles) => roles.filter(Boolean).length;
 class Leader {}
 class Registry { static count = 0; }
-let total = 0;
+let total = 0, wrapped = 0, unpacked = 0;
+const tagged = { [LEADER]: 0 };
+const enclosedElsewhere = () => { const enclosed = total; return [enclosed, enclosed]; };
+enclosedElsewhere();
 let replaced = [];
 const countReplaced = () => replaced.length;
 const ids = new Set();
@@ -85,17 +93,21 @@ export const view = {
 const root = join(import.meta.dirname, '../../../..');
 const BUNDLE_SCRIPT = `
   const { bundleNode } = await import(${JSON.stringify(join(root, 'src/bundler/rolldown/bundle-node.ts'))});
-  process.stdout.write((await bundleNode(process.cwd() + '/node.mjs', 'node', 'debug')).code);`;
+  process.stdout.write((await bundleNode(process.cwd() + '/node.mjs', 'node', process.argv[1])).code);`;
 
 const cli = createCliRunner({ ...process.env, WAY: 'plain data', LEADERS: '' });
-const files = { source: join(cli.folder, 'source.cjs'), minified: join(cli.folder, 'node') };
+const files = {
+  source: join(cli.folder, 'source.cjs'),
+  minified: join(cli.folder, 'minified.cjs'),
+  built: join(cli.folder, 'node'),
+};
 
 beforeAll(async () => {
   const packageFolder = join(cli.folder, 'node_modules/cached');
   mkdirSync(packageFolder, { recursive: true });
   writeFileSync(
     join(packageFolder, 'index.js'),
-    'const cache = {}; module.exports = (key) => (cache[key] ??= key);',
+    'const cache = {}; export const cached = (key) => (cache[key] ??= key), wrap = (inner) => (value) => inner(value);',
   );
   writeFileSync(join(cli.folder, 'node.mjs'), source);
   // The bundler doesn't run within Jest.
@@ -106,10 +118,13 @@ beforeAll(async () => {
     '-e',
     BUNDLE_SCRIPT,
   ];
-  writeFileSync(
-    files.source,
-    execFileSync(process.execPath, args, { cwd: cli.folder, maxBuffer: Infinity }),
-  );
+  for (const [file, mode] of [
+    [files.source, 'debug'],
+    [files.minified, 'run'],
+  ]) {
+    const options = { cwd: cli.folder, maxBuffer: Infinity };
+    writeFileSync(file, execFileSync(process.execPath, [...args, mode], options));
+  }
   const { status, stderr } = await cli.run(['build', 'node.mjs']);
   if (status !== 0) throw new Error(stderr);
 });
@@ -166,8 +181,13 @@ describe('with a copy of the module for each node', () => {
     await expect(checkModel(way)).rejects.toThrow(message);
   });
 
-  it('the same rules hold for a built file', async () => {
-    expect(await findViolations('minified', 'constants and a helper')).toEqual(['two leaders']);
+  it('the output of build has the same exemption for packages', async () => {
+    expect(await findViolations('built', 'a package with a cache')).toEqual(['two leaders']);
+  });
+
+  it('the same rules hold for a minified file', async () => {
+    for (const way of ['constants and a helper', 'a built-in module'])
+      expect(await findViolations('minified', way)).toEqual(['two leaders']);
     for (const way of ['total', 'replaced', 'tracker'])
       await expect(findViolations('minified', way)).rejects.toThrow("uses the module's variable");
   });
