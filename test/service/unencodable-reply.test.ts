@@ -26,7 +26,7 @@ describeOnNats('a reply that contains a Set', () => {
       await connect(tags, { address: `http://127.0.0.1:${port}`, totalTimeoutMs: 2000 }),
     ];
     try {
-      for (const client of remotes) {
+      for (const client of [served, ...remotes]) {
         await expect(client.list()).rejects.toThrow('contains a Set at /tags');
         expect(await client.count()).toEqual({ count: 1 });
       }

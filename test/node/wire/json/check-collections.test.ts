@@ -3,6 +3,7 @@ import { encodeMessage } from '../../../../src/node/runtime/encode.ts';
 import { copyJson, copyMessageBody } from '../../../../src/node/wire/json/copy-json.ts';
 import type { Body } from '../../../../src/node/wire/message.ts';
 import { List } from '../../../../src/replication/collections/list.ts';
+import { copyAsJson } from '../../../../src/service/client/copy-as-json.ts';
 import { encodeJsonBody } from '../../../../src/service/http/encode-json-body.ts';
 import fc from '../../../support/fast-check.ts';
 
@@ -39,6 +40,7 @@ it.each<[string, (body: Body) => unknown]>([
   ['a process', (body) => encodeMessage({ src: 'n0', dest: 'n1', body })],
   ['a simulated node', copyMessageBody],
   ['an HTTP response', encodeJsonBody],
+  ["a service's client", copyAsJson],
 ])('%s refuses a Map or Set anywhere in a message, and names its place', (_, encode) => {
   expect(() => fc.assert(refusesExactlyCollections(encode))).not.toThrow();
 });
