@@ -22,12 +22,12 @@ describe('createPreview', () => {
     expect(createPreview(value)).toEqual(expected);
   });
 
-  it('shows the length and last items of a long list', () => {
+  it('shows the last items of a long list after a mark for the others', () => {
     const list = Array.from({ length: 100 }, (_, index) => index);
-    const expected = { count: 100, newest: [95, 96, 97, 98, 99] };
+    const expected = ['… 95 earlier items', 95, 96, 97, 98, 99];
     expect(createPreview(list)).toEqual(expected);
     expect(createPreview(List.of(list))).toEqual(expected);
-    expect(createPreview(new Set(list))).toEqual({ count: 100 });
+    expect(createPreview(new Set(list))).toBe('… 100 items');
   });
 
   it('previews a List the same as the equivalent array', () => {
@@ -59,6 +59,10 @@ describe('createPreview', () => {
     expect(JSON.stringify(createPreview(wide(5))).length).toBeLessThan(10_000);
   });
 
+  it('omits the properties that a message would not carry', () => {
+    expect(createPreview({ a: undefined, b: null, c: () => 1 })).toStrictEqual({ b: null });
+  });
+
   it('handles circular references', () => {
     const loop: { self?: unknown } = {};
     loop.self = loop;
@@ -82,5 +86,8 @@ it('createPreview shows the items of a custom list that has no iterator or index
     map: (convert: (item: number) => unknown) => items.map(convert),
   });
   const lists = [2, 100].map((length) => createList([...Array(length).keys()]));
-  expect(createPreview(lists)).toEqual([[0, 1], { count: 100, newest: [95, 96, 97, 98, 99] }]);
+  expect(createPreview(lists)).toEqual([
+    [0, 1],
+    ['… 95 earlier items', 95, 96, 97, 98, 99],
+  ]);
 });

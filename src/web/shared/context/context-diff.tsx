@@ -23,7 +23,13 @@ export function ContextDiff({
   return (
     <section class="context">
       <h3>Context</h3>
-      {before !== undefined && changes.length === 0 && <p class="muted">No changes.</p>}
+      {before !== undefined && changes.length === 0 && (
+        <p class="muted">
+          {JSON.stringify(context).includes('…')
+            ? 'No visible changes. An ellipsis marks omitted data.'
+            : 'No changes.'}
+        </p>
+      )}
       <dl class="changes">
         {changes.map((change) => (
           <ChangedProperty key={change.path} change={change} clock={clock} />

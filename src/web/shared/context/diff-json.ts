@@ -1,8 +1,9 @@
+import { countOmittedItems } from '../../../node/inspector/preview.ts';
 import { getOwn } from '../../../node/wire/get-own.ts';
 
 /** One difference between two JSON values. */
 export interface JsonChange {
-  /** The path of the changed property or array range, such as `log.count` or `departures[2…4]`. */
+  /** The path of the changed property or array range, such as `log.term` or `departures[2…4]`. */
   path: string;
   /** The old value, or `undefined` if the property was added. */
   was: unknown;
@@ -28,8 +29,11 @@ export function diffJson(before: unknown, after: unknown, path = ''): JsonChange
 
 /**
  * Compares two arrays by removing their common prefix and suffix and reporting the remaining range.
+ * Previews that omit different numbers of items can't be aligned, so they are reported whole.
  */
 function diffArrays(before: readonly unknown[], after: readonly unknown[], path: string) {
+  const omittedCount = countOmittedItems(before);
+  if (omittedCount !== countOmittedItems(after)) return [{ path, was: before, is: after }];
   const minLength = Math.min(before.length, after.length);
   let start = 0;
   while (start < minLength && isJsonEqual(before[start], after[start])) start++;
@@ -44,11 +48,12 @@ function diffArrays(before: readonly unknown[], after: readonly unknown[], path:
   );
   const [removed, added] = [oldSlice as unknown[], newSlice as unknown[]];
   if (removed.length === 0 && added.length === 0) return [];
+  const index = start + Math.max(0, omittedCount - 1);
   if (removed.length === 1 && added.length === 1)
-    return diffJson(removed[0], added[0], `${path}[${start}]`);
+    return diffJson(removed[0], added[0], `${path}[${index}]`);
   return [
     {
-      path: `${path}${formatIndexRange(start, removed, added)}`,
+      path: `${path}${formatIndexRange(index, removed, added)}`,
       was: unwrapSlice(removed),
       is: unwrapSlice(added),
     },

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { createPreview } from '../../../../src/node/inspector/preview.ts';
 import fc from '../../../support/fast-check.ts';
 import { diffJson } from '../../../../src/web/shared/context/diff-json.ts';
 
@@ -6,9 +7,9 @@ describe('diffJson', () => {
   it.each([
     [{ a: 1, b: 2 }, { a: 1, b: 3 }, [{ path: 'b', was: 2, is: 3 }]],
     [
-      { log: { count: 1, newest: [1] } },
-      { log: { count: 2, newest: [1] } },
-      [{ path: 'log.count', was: 1, is: 2 }],
+      { log: { term: 1, at: [1] } },
+      { log: { term: 2, at: [1] } },
+      [{ path: 'log.term', was: 1, is: 2 }],
     ],
     [
       { a: 1 },
@@ -49,3 +50,17 @@ function isJsonEqual(a: unknown, b: unknown): boolean {
   };
   return JSON.stringify(sortKeys(a)) === JSON.stringify(sortKeys(b));
 }
+
+describe('diffJson on previews of long lists', () => {
+  const list = Array.from({ length: 100 }, (_, index) => index);
+
+  it('names the true index of a changed item', () => {
+    const changes = diffJson(createPreview({ list }), createPreview({ list: list.with(97, -1) }));
+    expect(changes).toEqual([{ path: 'list[97]', was: 97, is: -1 }]);
+  });
+
+  it.each([8, 99])('names no index if a list of %i items grows', (length) => {
+    const [was, is] = [length, length + 1].map((end) => createPreview(list.slice(0, end)));
+    expect(diffJson({ list: was }, { list: is })).toEqual([{ path: 'list', was, is }]);
+  });
+});
