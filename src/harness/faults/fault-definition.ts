@@ -39,6 +39,8 @@ export interface FaultTarget {
    * `nth`.
    */
   recordDrop(message: NetworkMessage, nth?: number): void;
+  /** Reports to the journals that the fault is about to kill a node. */
+  recordKill(node: EndpointId): void;
 }
 
 /** Defines one kind of fault: its parameters, its options, and how the nemesis injects it. */

@@ -71,6 +71,27 @@ describe('maelstate test --inspect', () => {
     expect(times).toEqual(times.toSorted((a, b) => a - b));
   });
 
+  it.each([['--simulate'], ['--quiet-time=0.1']])(
+    'marks only the node that a fault killed, with %s',
+    async (flag) => {
+      const viewer = await startSink();
+      const schedule = join(cli.folder, 'kill.json');
+      writeFileSync(schedule, JSON.stringify([{ kind: 'kill', from: 1, to: 1.2, nodes: ['n2'] }]));
+      const flags = [
+        flag,
+        '--time-limit',
+        '1.5',
+        '--schedule',
+        schedule,
+        `--inspect=${viewer.url}`,
+      ];
+      await cli.run([...echoArgs, ...flags], 'kill');
+      const { records } = readStoredRecords(join(cli.folder, 'kill'));
+      const kills = records.filter(({ isKilled }) => isKilled);
+      expect(kills).toEqual([expect.objectContaining({ type: 'node.gone', node: 'n2' })]);
+    },
+  );
+
   it('attributes each reply to the event of its request', async () => {
     const test = `test -w broadcast --bin ${broadcastBin} --node-count 3 --simulate --time-limit 2 --rate 20 --seed 1`;
     expect((await run(`${test} --inspect=ws://127.0.0.1:9`)).status).toBe(0);

@@ -50,6 +50,21 @@ describe('playback frames', () => {
     ]);
   });
 
+  it('say that a delivery has no effect only if no message is lost', async () => {
+    const describeDelivery = async (...faults: string[]) => {
+      const playback = new Playback(createScenarioTarget(gossip, 'broadcast'));
+      const asks = ['ask n0 broadcast 7', 'ask n1 broadcast 7'];
+      const choices = ['start 3 line', ...asks, ...faults, 'deliver'];
+      const frames = await playback.getFrames(choices);
+      return describeStep(frames.at(-1)!, frames.at(-2));
+    };
+    expect(await describeDelivery('fire n0')).toMatch(/^n1 receives .*, which has no effect\.$/);
+    for (const fault of ['cut n2', 'kill n2'])
+      expect(await describeDelivery('fire n1', fault)).toMatch(
+        /; n2 does not receive .* from n1\.$/,
+      );
+  });
+
   it('show writes and compare-and-set operations in the log', async () => {
     const playback = new Playback(createScenarioTarget(linKv, 'lin-kv'));
     const choices = ['start 1', 'pass 1000', 'ask n0 write 0 1', 'ask n0 cas 0 1 2', 'pass 100'];

@@ -1,3 +1,4 @@
+import { countEntriesBeforeLog } from '../../../node/inspector/inspection-event.ts';
 import type { LogBox } from '../../../node/api/view.ts';
 import type { Size } from '../use-size.ts';
 import {
@@ -62,8 +63,8 @@ export function layOutLogs(
     Math.min(size.width / MIN_WIDTH_EM, size.height / MIN_HEIGHT_EM) * (isLarge ? 1.3 : 1);
   const fontSize = Math.max(MIN_FONT_SIZE, fittedFontSize);
   const rows = nodes.map((node): Row => {
-    const { log = [], logBase = 0, more: omittedCount = 0 } = node;
-    const base = logBase + omittedCount;
+    const { log = [] } = node;
+    const base = countEntriesBeforeLog(node);
     return {
       node,
       base,
