@@ -53,7 +53,7 @@ describeInChromium('the inspector in Chromium', () => {
   }
 
   beforeAll(async () => {
-    server = cli.start(['inspect', '--port', '0']);
+    server = cli.start(['serve', '--port', '0']);
     address = await readInspectorUrl(server);
     browser = await launchChromium();
     page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
@@ -119,6 +119,22 @@ describeInChromium('the inspector in Chromium', () => {
     expect(await position()).toBe(steps.at(-2));
     await page.getByRole('slider', { name: 'Playback position' }).fill('3');
     await nodes('not started').first().waitFor();
+  });
+
+  it('scrolls through all events', async () => {
+    await page.getByRole('button', { name: 'Live' }).click();
+    await waitForMessageCountAbove(300);
+    await page.getByRole('button', { name: 'Pause' }).click();
+    const list = page.locator('.records');
+    const scrollTo = (fraction: number) =>
+      list.evaluate((element, to) => element.scrollTo(0, to * element.scrollHeight), fraction);
+    const firstRow = list.locator('.row', { hasText: '5 nodes' });
+    await firstRow.waitFor({ state: 'detached' });
+    await scrollTo(0);
+    await firstRow.waitFor();
+    await scrollTo(1);
+    await firstRow.waitFor({ state: 'detached' });
+    expect(await list.locator('.row').count()).toBeLessThanOrEqual(120);
   });
 
   it('shows the effects of a message when it is clicked', async () => {
@@ -229,11 +245,12 @@ describeInChromium('the inspector in Chromium', () => {
       .click();
     const context = page.locator('.context');
     await context.locator('.changes').waitFor();
-    expect(await context.locator('.changes dt').allTextContents()).toContain('messages.count');
+    expect(await context.locator('.changes dt').allTextContents()).toContain('messages');
     const rest = context.locator('details .json');
     expect(await rest.isVisible()).toBe(false);
     await context.locator('summary').click();
     expect(await rest.textContent()).toContain('"nodeId": "n');
+    expect(await rest.textContent()).toMatch(/"messages": \["… \d+ earlier items", \d/);
     const { wrapped, text } = await rest.evaluate((element) => ({
       wrapped: getComputedStyle(element).overflowWrap,
       text: element.textContent ?? '',
@@ -319,7 +336,7 @@ describeInChromium('the inspector in Chromium', () => {
   });
 
   it('shows loading progress and then plays a saved run', async () => {
-    const saved = cli.start(['inspect', 'store/latest', '--port', '0']);
+    const saved = cli.start(['serve', 'store/latest', '--port', '0']);
     await page.addInitScript(() => {
       const statuses = new Set<string>();
       Object.assign(globalThis, { statuses });
