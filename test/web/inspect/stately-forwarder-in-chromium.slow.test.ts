@@ -1,9 +1,13 @@
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { StatelyInspectionEvent } from '@statelyai/inspect';
 import type { Browser } from 'playwright-core';
+import { WebSocket } from 'ws';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
 import { readInspectorUrl } from '../../support/processes/inspector-url.ts';
 import { createCliRunner } from '../../support/processes/cli-runner.ts';
@@ -25,33 +29,44 @@ function buildReceiver(): string {
 describeInChromium('forwarding to the Stately inspector', () => {
   let browser: Browser;
   let node: NodeProcess;
+  let receiverServer: Server;
 
   beforeAll(async () => {
     browser = await launchChromium();
   });
   afterAll(async () => {
     node?.kill();
+    receiverServer?.close();
     await browser?.close();
   });
 
-  it('opens the inspector in a new window and forwards events with --forward', async () => {
-    const address = await readInspectorUrl(cli.start(['inspect', '--port', '0', '--forward']));
+  it('opens the inspector in a new window and forwards each event once with --forward', async () => {
+    const receiver = buildReceiver();
+    receiverServer = createServer(async (_, response) => {
+      // Sent while the inspector window is still loading.
+      await node.ask({ type: 'broadcast', message: 42 });
+      response.setHeader('content-type', 'text/html');
+      response.end(`<link rel="icon" href="data:,"><script>${receiver}</script>`);
+    });
+    await once(receiverServer.listen(0, '127.0.0.1'), 'listening');
+    const receiverUrl = `http://127.0.0.1:${(receiverServer.address() as AddressInfo).port}/`;
+    const address = await readInspectorUrl(
+      cli.start(['serve', '--port', '0', '--forward', receiverUrl]),
+    );
     node = new NodeProcess([`--inspect=${new URL('/', address.replace('http', 'ws')).href}`]);
     await node.init();
     const context = await browser.newContext();
-    const receiver = buildReceiver();
-    await context.route('https://stately.ai/**', async (route) => {
-      // Sent while the inspector window is still loading.
-      await node.ask({ type: 'broadcast', message: 42 });
-      await route.fulfill({ contentType: 'text/html', body: `<script>${receiver}</script>` });
-    });
     const page = await context.newPage();
     await page.goto(address);
     await page.locator('.node').waitFor();
     const opening = context.waitForEvent('page');
     await page.getByRole('button', { name: /Stately/ }).click();
     const inspector = await opening;
-    expect(inspector.url()).toBe('https://stately.ai/inspect');
+    expect(inspector.url()).toBe(receiverUrl);
+    await inspector.waitForLoadState();
+    const reloading = inspector.waitForEvent('load');
+    await page.getByRole('button', { name: /Stately/ }).click();
+    await reloading;
     const hasReceived = (text: string) =>
       JSON.stringify(Reflect.get(window, 'received')).includes(text);
     await inspector.waitForFunction(hasReceived, '"message":42');
@@ -65,10 +80,19 @@ describeInChromium('forwarding to the Stately inspector', () => {
     const { definition } = first as { definition?: string };
     expect(JSON.parse(definition ?? '')).toMatchObject({ id: 'broadcast' });
     expect(received.every(({ type }) => type.startsWith('@xstate.'))).toBe(true);
+    expect(new Set(received.map(({ id }) => id)).size).toBe(received.length);
+  });
+
+  it("offers Stately's hosted inspector if --forward has no URL", async () => {
+    const address = await readInspectorUrl(cli.start(['serve', '--port', '0', '--forward']));
+    const socket = new WebSocket(new URL('/view', address.replace('http', 'ws')));
+    const [data] = await once(socket, 'message');
+    socket.terminate();
+    expect(JSON.parse(String(data)).forwardUrl).toBe('https://stately.ai/inspect');
   });
 
   it('hides the button without --forward', async () => {
-    const address = await readInspectorUrl(cli.start(['inspect', '--port', '0']));
+    const address = await readInspectorUrl(cli.start(['serve', '--port', '0']));
     const page = await browser.newPage();
     await page.goto(address);
     await page.locator('.time').waitFor();

@@ -79,6 +79,10 @@ it('sends the Stately inspector the current state of every actor each time it co
   expect(JSON.stringify(window.posted)).toContain('while it loads');
   expect(window.posted.length).toBeLessThan(1100);
 
+  const firstReplay = window.connect();
+  session.forward();
+  expect(window.connect()).toEqual(firstReplay);
+
   window.posted.length = 0;
   await sendRecords(...nodes.map((node) => createSnapshotRecord(node, 'waiting')));
   expect(window.posted.map(({ type }) => type)).toContain('@xstate.snapshot');

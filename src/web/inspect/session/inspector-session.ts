@@ -71,6 +71,7 @@ export class InspectorSession {
 
   /** Opens the Stately inspector and starts forwarding records to it. */
   forward(): void {
+    if (this.#forwarder) return this.#forwarder.reopen();
     this.#forwarder = new StatelyForwarder({
       url: this.forwardUrl as string,
       getRecentRecords: () => this.#getRecentRecords(),

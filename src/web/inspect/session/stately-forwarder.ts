@@ -41,6 +41,12 @@ export class StatelyForwarder {
     });
   }
 
+  /** Opens the window again, or reloads it if it is still open. Either way, it connects anew. */
+  reopen(): void {
+    this.#isConnected = false;
+    this.#inspector.start();
+  }
+
   /**
    * Sends records in order. If an actor's statechart hasn't arrived yet, its record and all later
    * records stay queued.
