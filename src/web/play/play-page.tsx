@@ -164,7 +164,8 @@ function CommandInput({ player }: { player: Player }) {
       onSubmit={(event) => {
         event.preventDefault();
         if (text.trim() === '') return;
-        if (player.choose(text.trim())) setText('');
+        const restoreText = () => setText((newText) => newText || text);
+        if (player.choose(text.trim(), restoreText)) setText('');
       }}
     >
       <label for="command">

@@ -5,6 +5,8 @@ import {
   parseOperationText,
   splitOperations,
 } from '../../../src/harness/stepper/operation-text.ts';
+import { defineWorkload } from '../../../src/harness/workloads/define-workload.ts';
+import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import fc from '../../support/fast-check.ts';
 
 type Argument = [schema: TSchema, value: unknown];
@@ -35,4 +37,23 @@ it('a list of operations survives formatting and parsing', () => {
     }),
     { numRuns: 300 },
   );
+});
+
+it.each([
+  ['broadcast', 'broadcast'],
+  ['g-set', 'add'],
+  ['echo', 'echo'],
+  ['lin-kv', 'write 1'],
+  ['lin-kv', 'cas 1 2'],
+  ['lin-kv', 'read'],
+])('the %s workload refuses "%s", which lacks a value', (name, text) => {
+  expect(() => parseOperationText(findWorkload(name), text.split(' '))).toThrow(/Example: \w+ \S/);
+});
+
+it('an operation takes null if the text says so, or if it has no schema', () => {
+  const operation = parseOperationText(findWorkload('broadcast'), ['broadcast', 'null']);
+  expect(operation).toEqual({ f: 'broadcast', value: null });
+  const workload = defineWorkload({ operations: { ping: {} }, createChecker: () => {} } as never);
+  expect(parseOperationText(workload, ['ping'])).toEqual({ f: 'ping', value: null });
+  expect(formatOperationText(workload, { f: 'ping', value: null })).toBe('ping');
 });

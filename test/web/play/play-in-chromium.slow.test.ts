@@ -120,11 +120,13 @@ describeInChromium('the player in Chromium', () => {
     await other.close();
   });
 
-  it('explains why a step is invalid', async () => {
+  it('explains why a step is invalid, and keeps its text', async () => {
     await page.keyboard.press('/');
     await page.keyboard.type('kill n7');
     await page.keyboard.press('Enter');
     expect(await page.getByRole('alert').textContent()).toContain('Unknown node "n7"');
+    expect(await page.locator('#command').inputValue()).toBe('kill n7');
+    await page.locator('#command').fill('');
   });
 
   it('restores keyboard shortcuts when the input loses focus', async () => {
