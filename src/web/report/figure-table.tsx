@@ -8,27 +8,29 @@ interface FigureTableProps {
 /** Renders a table of named rows, with the figures aligned on the right. */
 export function FigureTable({ caption, headings, rows }: FigureTableProps) {
   return (
-    <table class="figure-table">
-      {caption && <caption>{caption}</caption>}
-      <thead>
-        <tr>
-          {headings.map((heading) => (
-            <th key={heading} scope="col">
-              {heading}
-            </th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>
-        {rows.map(([name, ...figures]) => (
-          <tr key={name}>
-            <th scope="row">{name}</th>
-            {figures.map((figure, column) => (
-              <td key={headings[column + 1]}>{figure}</td>
+    <div class="figure-scroller" tabIndex={0} role="group" aria-label="Figures">
+      <table class="figure-table">
+        {caption && <caption>{caption}</caption>}
+        <thead>
+          <tr>
+            {headings.map((heading) => (
+              <th key={heading} scope="col">
+                {heading}
+              </th>
             ))}
           </tr>
-        ))}
-      </tbody>
-    </table>
+        </thead>
+        <tbody>
+          {rows.map(([name, ...figures]) => (
+            <tr key={name}>
+              <th scope="row">{name}</th>
+              {figures.map((figure, column) => (
+                <td key={headings[column + 1]}>{figure}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }

@@ -6,6 +6,7 @@ import type { Browser, Page } from 'playwright-core';
 import { chromiumPath, launchChromium } from '../../support/pages/chromium.ts';
 import { createCliRunner } from '../../support/processes/cli-runner.ts';
 import { broadcastBin } from '../../support/processes/node-process.ts';
+import { eventually } from '../../support/wait-until.ts';
 
 const cli = createCliRunner();
 
@@ -275,6 +276,60 @@ describeInChromium('the report in Chromium', () => {
     await page.mouse.move(box.x + box.width / 2, box.y + 50, { steps: 4 });
     await page.mouse.up();
     expect(await shownCount()).toBeLessThan(totalCount);
+  });
+
+  it.each(['.propagation-map canvas', '.track'])(
+    'selects a period by a drag across %s',
+    async (chart) => {
+      await page.goto(url);
+      await page.locator(chart).first().scrollIntoViewIfNeeded();
+      const readPeriod = () =>
+        Promise.all(
+          ['Start', 'End'].map(async (end) =>
+            Number(await page.getByLabel(`${end} time in seconds`).inputValue()),
+          ),
+        );
+      const drag = async (from: number, to: number) => {
+        const box = (await page.locator(chart).first().boundingBox())!;
+        await page.mouse.move(box.x + from * box.width, box.y + 5);
+        await page.mouse.down();
+        await page.mouse.move(box.x + to * box.width, box.y + 5, { steps: 4 });
+        await page.mouse.up();
+        return readPeriod();
+      };
+      const [start = 0, middle = 0] = await drag(0.1, 0.2);
+      const [from = 0, to = 0] = await drag(0.4, 0.2);
+      expect(from).toBeCloseTo(middle, 1);
+      expect((to - from) / (middle - start)).toBeCloseTo(2, 0);
+      expect(await page.locator('.value-detail').count()).toBe(0);
+    },
+  );
+
+  it('links a value that was sent to a killed node to its lost request', async () => {
+    await page.goto(url);
+    const link = page
+      .locator('#story')
+      .getByRole('link', { name: /^value \d+$/ })
+      .first();
+    const text = (await link.textContent())!.replace('value', 'Value');
+    await page.getByLabel('clients').uncheck();
+    await link.click();
+    expect(await page.locator('.value-detail').textContent()).toContain(`${text}, added at 4.`);
+    await eventually(async () => expect(await shownCount()).toBe(1));
+  });
+
+  it('keeps the words in a table whole on a narrow screen', async () => {
+    await page.goto(url);
+    await page.setViewportSize({ width: 300, height: 900 });
+    const lineCounts = await page.locator('.figure-table tbody th').evaluateAll((cells) =>
+      cells.map((cell) => {
+        const range = document.createRange();
+        range.selectNodeContents(cell);
+        return range.getClientRects().length;
+      }),
+    );
+    await page.setViewportSize({ width: 1200, height: 900 });
+    expect(new Set(lineCounts)).toEqual(new Set([1]));
   });
 
   it('stops panning when the pointer is released outside the diagram', async () => {

@@ -1,6 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks';
 import type { TimeRange } from '../../shared/time-range.ts';
-import { type ReportState, useReport } from '../report-state.ts';
+import { useReport } from '../report-state.ts';
 
 /** Draws a vertical line at the time that the user is hovering over in any chart. */
 export function Crosshair({ range }: { range: TimeRange }) {
@@ -15,18 +15,4 @@ export function Crosshair({ range }: { range: TimeRange }) {
     });
   }, [hoverTime, range]);
   return <i class="crosshair" hidden ref={line} />;
-}
-
-/**
- * Returns pointer handlers that publish the hovered time, for an element whose width represents the
- * charts' whole time span.
- */
-export function createHoverHandlers({ hoverTime, span: { from, to } }: ReportState) {
-  return {
-    onPointerMove: ({ clientX, currentTarget }: PointerEvent) => {
-      const { left, width } = (currentTarget as Element).getBoundingClientRect();
-      hoverTime.publish(from + ((clientX - left) / width) * (to - from));
-    },
-    onPointerLeave: () => hoverTime.publish(undefined),
-  };
 }

@@ -1,7 +1,7 @@
 import { useCallback, useMemo, useState } from 'preact/hooks';
 import type { ReportData } from '../../../harness/report/report-data.ts';
 import { MessageSummary } from '../../shared/space-time/message-summary.tsx';
-import type { DiagramMessage } from '../../shared/space-time/message-table.ts';
+import { type DiagramMessage, isClientMessage } from '../../shared/space-time/message-table.ts';
 import { MessageBrowser } from '../../shared/space-time/message-browser.tsx';
 import { Crosshair } from '../charts/crosshair.tsx';
 import { useReport } from '../report-state.ts';
@@ -28,12 +28,18 @@ export function MessagesSection() {
     (message: DiagramMessage) => value === undefined || carriesNewValue(message, value),
     [value],
   );
+  // Without the client's request, the diagram of a value that no node forwarded would be empty.
+  const needsClients = useMemo(
+    () => value !== undefined && table.list.filter(isVisible).every(isClientMessage),
+    [table, value, isVisible],
+  );
   return (
     <section id="messages">
       <h2>Messages</h2>
       <MessageBrowser
         table={table}
         nodes={run.nodes}
+        needsClients={needsClients}
         showsClientsInitially={showsClientsInitially(table, run.nodes.length)}
         range={view}
         bounds={bounds}

@@ -4,8 +4,11 @@ import {
   describeBounds,
   explainPropagationDelay,
   findSlowestValue,
+  findUnfinishedValues,
   summarizeRun,
 } from './summarize-run.ts';
+
+const MAX_LINKED_VALUES = 20;
 
 /**
  * Shows a prose summary of the run. If there are no anomaly diagrams, also shows how the slowest
@@ -16,10 +19,12 @@ export function NarrativeSection() {
   const sentences = summarizeRun(data);
   const slowest = data.diagrams.length === 0 ? findSlowestValue(data) : undefined;
   const bounds = describeBounds(data);
-  if (sentences.length === 0) return null;
+  const unfinished = findUnfinishedValues(data);
+  if (sentences.length === 0 && unfinished.length === 0) return null;
   return (
     <section id="story" aria-label="Run summary">
       <p>{sentences.join(' ')}</p>
+      {unfinished.length > 0 && <UnfinishedValues indexes={unfinished} />}
       {slowest !== undefined && (
         <>
           <h2>
@@ -33,5 +38,23 @@ export function NarrativeSection() {
         </>
       )}
     </section>
+  );
+}
+
+/** Names each value, with a link that selects it in the message diagram. */
+function UnfinishedValues({ indexes }: { indexes: readonly number[] }) {
+  const { data, selectValue } = useReport();
+  const omittedCount = indexes.length - MAX_LINKED_VALUES;
+  return (
+    <p>
+      Unacknowledged values that some nodes never returned:{' '}
+      {indexes.slice(0, MAX_LINKED_VALUES).flatMap((index, position) => [
+        position > 0 && ', ',
+        <a key={index} href="#messages" onClick={() => selectValue(index)}>
+          value {data.values?.list[index]?.text}
+        </a>,
+      ])}
+      {omittedCount > 0 && `, and ${omittedCount} more`}.
+    </p>
   );
 }

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useCallback, useMemo, useRef, useState } from 'preact/hooks';
+import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { getMessageTypeColor, useTheme } from '../theme.ts';
 import { toggleSetItem } from '../toggle-set-item.ts';
 import { useSize } from '../use-size.ts';
@@ -11,6 +11,8 @@ interface MessageBrowserProps extends Omit<SpaceTimeProps, 'lanes' | 'onPick' | 
   nodes: readonly string[];
   /** Whether client messages are initially shown. */
   showsClientsInitially?: boolean;
+  /** Client messages appear when this becomes `true`. */
+  needsClients?: boolean;
   /** The nodes whose messages are shown. An empty set shows all nodes. */
   picked: ReadonlySet<string>;
   onPick: (picked: ReadonlySet<string>) => void;
@@ -26,12 +28,13 @@ interface MessageBrowserProps extends Omit<SpaceTimeProps, 'lanes' | 'onPick' | 
  */
 export function MessageBrowser(props: MessageBrowserProps) {
   const { nodes, showsClientsInitially = false, picked, onPick, controls, fillsContainer } = props;
-  const { table, range, revision, isVisible } = props;
+  const { table, range, revision, isVisible, needsClients = false } = props;
   const diagram = useRef<HTMLDivElement>(null);
   const { height } = useSize(diagram);
   const theme = useTheme();
   const [hiddenTypes, setHiddenTypes] = useState<ReadonlySet<string>>(new Set());
   const [hasClients, setHasClients] = useState(showsClientsInitially);
+  useEffect(() => setHasClients((has) => has || needsClients), [needsClients]);
   const lanes = useMemo(
     () => arrangeLanes(table, nodes, hasClients),
     [table, nodes.length, hasClients, hasClients ? revision : table.endpoints.size],

@@ -4,6 +4,7 @@ import {
   describeBounds,
   explainPropagationDelay,
   findSlowestValue,
+  findUnfinishedValues,
   summarizeRun,
 } from '../../../../src/web/report/narrative/summarize-run.ts';
 
@@ -33,6 +34,15 @@ describe('run summary', () => {
   it('starts with the faults that lasted', () => {
     const run: ReportData = { ...uneventfulRun, summary: [['lasted', 'n0 stayed down']] };
     expect(summarizeRun(run)).toEqual(['Lasting faults: n0 stayed down.']);
+  });
+
+  it('finds the unacknowledged values that did not reach all nodes', () => {
+    const list = [
+      value(0, 0, null),
+      { ...value(0, 0, 5), outcome: 'info' as const },
+      ...(['info', 'fail', null] as const).map((outcome) => ({ ...value(0, 0, null), outcome })),
+    ];
+    expect(findUnfinishedValues({ values: { list, total: 5 } })).toEqual([2, 3, 4]);
   });
 
   it('reports propagation times and finds the slowest value', () => {
