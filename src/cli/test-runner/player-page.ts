@@ -6,7 +6,8 @@ import { promisify } from 'node:util';
 import { quoteForShell } from '../../bundler/launch/shell-words.ts';
 import { isReplayableFailure, readRunFile } from '../../harness/results/saved-run.ts';
 import { packageFolder } from '../../package-folder.ts';
-import { commandLine } from '../terminal/command-name.ts';
+import { commandLine, commandName } from '../terminal/command-name.ts';
+import { SHRINK_PROGRESS_PREFIX } from '../terminal/shrink-progress.ts';
 
 /** Nodes that come with the package, with their workloads. The first is the example. */
 const nodes = new Map([
@@ -37,7 +38,7 @@ export function formatExampleCommand(): string {
  * bundled example node. Uses a child process, so that the node's current source is loaded and the
  * server stays responsive.
  *
- * @throws Error with the child process's stderr
+ * @throws Error with the child process's messages, without its progress
  */
 export async function buildPlayerPage(
   run?: string,
@@ -65,8 +66,12 @@ export async function buildPlayerPage(
     await promisify(execFile)(process.execPath, args);
     return await readFile(file, 'utf8');
   } catch (error) {
-    const { stderr, message } = error as Error & { stderr?: string };
-    throw new Error(stderr || message, { cause: error });
+    const { stderr = '', message } = error as Error & { stderr?: string };
+    const lines = stderr
+      .split('\n')
+      .filter((line) => !line.startsWith(SHRINK_PROGRESS_PREFIX))
+      .map((line) => line.replace(new RegExp(`^${commandName}: `), ''));
+    throw new Error(lines.join('\n').trim() || message, { cause: error });
   } finally {
     await rm(folder, { recursive: true });
   }
