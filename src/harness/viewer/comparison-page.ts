@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { compareRuns } from '../report/compare/compare-runs.ts';
 import { toComparisonPage } from '../report/report-page.ts';
 import { formatRunState, type ListedRun } from '../results/list-runs.ts';
@@ -6,22 +7,14 @@ import { formatLocalTimestamp, getRunUrlPath } from './run-names.ts';
 /** Maximum number of other runs that the comparison page offers. */
 const MAX_OTHER_RUNS = 12;
 
-/**
- * Returns the finished simulated runs that have the same workload and seed as the given run, in the
- * order of `runs`.
- */
-export function findComparableRuns(
-  { name, workload, run }: ListedRun,
-  runs: readonly ListedRun[],
-): ListedRun[] {
-  if (!run?.isSimulated || !('verdict' in run)) return [];
+const isFinished = ({ run }: ListedRun) => run !== undefined && 'verdict' in run;
+
+/** Returns the other finished runs of a finished run's workload, in the order of `runs`. */
+export function findComparableRuns(listed: ListedRun, runs: readonly ListedRun[]): ListedRun[] {
+  if (!isFinished(listed)) return [];
   return runs.filter(
     (other) =>
-      other.name !== name &&
-      other.workload === workload &&
-      other.run?.isSimulated &&
-      'verdict' in other.run &&
-      other.run.options.seed === run.options.seed,
+      other.name !== listed.name && other.workload === listed.workload && isFinished(other),
   );
 }
 
@@ -34,19 +27,20 @@ export function getComparisonUrl(run: ListedRun, other?: ListedRun): string {
 }
 
 /**
- * Picks the most recent earlier run, or else the oldest later run. Prefers runs with the same
- * options, because then only the code can differ.
+ * Picks the most recent earlier run, or else the oldest later run, among those that are most
+ * alike. If the options and the seed are the same, only the code can differ.
  */
-function pickBaselineRun(
-  { name, run }: ListedRun,
-  others: readonly ListedRun[],
-): ListedRun | undefined {
-  const options = JSON.stringify(run?.options);
-  const withSameOptions = others.filter(
-    (candidate) => JSON.stringify(candidate.run?.options) === options,
-  );
-  const candidates = withSameOptions.length > 0 ? withSameOptions : others;
-  return candidates.find((candidate) => candidate.name < name) ?? candidates.at(-1);
+function pickBaselineRun(listed: ListedRun, others: readonly ListedRun[]): ListedRun | undefined {
+  const traits: ((run: ListedRun['run']) => unknown)[] = [
+    (run) => run?.isSimulated,
+    (run) => run?.options.seed,
+    (run) => JSON.stringify({ ...run?.options, seed: undefined }),
+  ];
+  const candidates = traits.reduce((remaining, getTrait) => {
+    const alike = remaining.filter(({ run }) => getTrait(run) === getTrait(listed.run));
+    return alike.length > 0 ? alike : remaining;
+  }, others);
+  return candidates.find((candidate) => candidate.name < listed.name) ?? candidates.at(-1);
 }
 
 /**
@@ -68,10 +62,12 @@ export function renderRunComparison(
   const comparison = compareRuns([other.folder, run.folder], linkTo);
   return toComparisonPage({
     ...comparison,
-    others: others.slice(0, MAX_OTHER_RUNS).map((candidate) => ({
-      title: `${formatLocalTimestamp(candidate.run?.startedAt ?? '')}, ${formatRunState(candidate.state)}`,
-      address: getComparisonUrl(run, candidate),
-      isChosen: candidate === other,
-    })),
+    others: others
+      .filter((candidate, index) => index < MAX_OTHER_RUNS || candidate === other)
+      .map((candidate) => ({
+        title: `${basename(candidate.run?.node.bin ?? '')}, ${formatLocalTimestamp(candidate.run?.startedAt ?? '')}, ${formatRunState(candidate.state)}`,
+        address: getComparisonUrl(run, candidate),
+        isChosen: candidate === other,
+      })),
   });
 }

@@ -4,7 +4,7 @@ import { upgradeWebSocket } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { listen, type ListeningServer } from '../../transport/http/listen.ts';
-import { escapeHtml, PAGE_HEADERS, renderStaticPage } from '../../transport/http/static-page.ts';
+import { PAGE_HEADERS } from '../../transport/http/static-page.ts';
 import { createRecordReceiver, MAX_RECORD_BYTES } from './record-receiver.ts';
 import { LiveFeed } from './live-feed.ts';
 import { replaySavedRun } from './replay-saved-run.ts';
@@ -15,7 +15,7 @@ import { isReplayableFailure, readRunFile } from '../results/saved-run.ts';
 import { findComparableRuns, renderRunComparison } from './comparison-page.ts';
 import { type HeaderLink, type RunPages, addSiteHeader } from './page-header.ts';
 import { formatRunTitle } from './run-names.ts';
-import { toRunsPage } from './runs-page.ts';
+import { toErrorPage, toRunsPage } from './runs-page.ts';
 import { toViewerPage } from './viewer-page.ts';
 
 interface ViewerServerOptions {
@@ -57,8 +57,8 @@ export interface PlayBackend {
  *
  * - `/`: the list of runs, optionally filtered, as in `?state=invalid`
  * - `/<workload>/<name>/`: a run's report
- * - `/compare?run=…&with=…`: where two runs diverge; `with` defaults to the closest run with the
- *   same seed
+ * - `/compare?run=…&with=…`: the costs of two runs, and where they diverge; `with` defaults to the
+ *   most similar run
  * - `/nodes`: the inspector for live nodes, or for a saved run with `?run=<workload>/<name>`
  * - `/play`: the interactive player; `?node=…` selects a node and `?run=…` selects a saved run
  *
@@ -147,6 +147,9 @@ function createViewerApp({ root, forwardUrl, example, player }: ViewerServerOpti
       return report && readReport(report);
     }),
   );
+  app.get('/:workload/:name', ({ req, redirect, notFound }) =>
+    resolveRunFile(root, req.path.slice(1), 'report.html') ? redirect(`${req.path}/`) : notFound(),
+  );
   app.notFound(({ req, text }) =>
     ['GET', 'HEAD'].includes(req.method)
       ? text('Not found.\n', 404)
@@ -195,17 +198,16 @@ const servePage =
     try {
       html = await render(context);
     } catch (error) {
-      const text = escapeHtml((error as Error).message);
-      html = renderStaticPage({
-        title: 'Page unavailable',
-        body: `<main><pre>${text}</pre></main>`,
-      });
+      html = toErrorPage((error as Error).message);
     }
     if (html === undefined) return context.notFound();
     const { pathname, search, searchParams } = new URL(context.req.url);
     const run =
       getRunLinks(root, searchParams.get('run') ?? pathname.slice(1, -1)) ?? getPlayerLinks(nodes);
     const address = run ? pathname + search.replace(/&with=.*/, '') : pathname;
+    // A new scenario doesn't show the run, so it doesn't get the run's title.
+    if (run?.pages.some(([name, url]) => name === NEW_SCENARIO_LINK && url === address))
+      return context.html(addSiteHeader(html, pathname));
     return context.html(addSiteHeader(html, address, run));
   };
 
@@ -224,6 +226,8 @@ function getPlayerLinks(nodes: readonly string[]): RunPages | undefined {
   return { title: 'Tutorial nodes', pages };
 }
 
+const NEW_SCENARIO_LINK = 'New scenario with this node';
+
 /** Returns header links to the available pages of a run, given as `<workload>/<name>`. */
 function getRunLinks(root: string, run: string): RunPages | undefined {
   const file = resolveRunFile(root, run, 'run.json');
@@ -234,7 +238,7 @@ function getRunLinks(root: string, run: string): RunPages | undefined {
   if (savedRun && isReplayableFailure(savedRun)) {
     pages.push(['Step through it', `/play?run=${run}`, 'player-link']);
   } else if (savedRun?.isSimulated) {
-    pages.push(['Open in player', `/play?run=${run}`]);
+    pages.push([NEW_SCENARIO_LINK, `/play?run=${run}`]);
   }
   if (isComparable(root, run)) pages.push(['Compare', `/compare?run=${run}`]);
   return pages.length === 0 ? undefined : { title: formatRunTitle(run), pages };

@@ -168,7 +168,7 @@ interface RunPanelProps {
 
 /** Shows one run's verdict and its messages around the divergence. */
 function RunPanel({ name, run, messageTypes, clients, divergedAt, view, onView }: RunPanelProps) {
-  const { startedAt, address, verdict, summary, nodes, messages, faults, next } = run;
+  const { program, startedAt, address, verdict, summary, nodes, messages, faults, next } = run;
   const { table, lanes, bands, differing } = useMemo(() => {
     const messageTable = buildMessageTable(messages, messageTypes);
     const divergentMessage = messageTable.list.find(({ id }) => id === next?.id);
@@ -192,7 +192,7 @@ function RunPanel({ name, run, messageTypes, clients, divergedAt, view, onView }
   return (
     <section aria-label={`Run ${name}`}>
       <h2>
-        {name} <VerdictBadge validity={verdict['valid?']} />{' '}
+        {name}: {program} <VerdictBadge validity={verdict['valid?']} />{' '}
         <a href={address}>{formatLocalTime(new Date(startedAt))}</a>
       </h2>
       <p>{summary}</p>

@@ -45,7 +45,9 @@ describe('compareRuns', () => {
 
     const { stdout } = await cli.run(['report', before, after]);
     const [table, text] = stdout.split('\n\n');
-    expect(table).toMatch(/^ +A +B\nverdict +valid +invalid\nmessages per operation /);
+    expect(table).toMatch(
+      /^ +A +B\nprogram +before\.ts +after\.ts\nverdict +valid +invalid\nmessages per operation /,
+    );
     expect(text?.split('\n')).toEqual([...summaryLines, join(after, 'comparison.html'), '']);
     expect(compareRuns([before, before], String).summaryLines).toEqual([
       'The runs are identical: every message is the same.',
@@ -98,6 +100,7 @@ describe('compareRuns', () => {
     const inBoth = (name: string, figure: unknown) => [name, figure, figure];
     const { '0.5': median, '1': maximum } = results.workload['stable-latencies'];
     expect(figures).toEqual([
+      inBoth('program', 'accented.ts'),
       inBoth('verdict', 'valid'),
       inBoth('messages per operation', (sizes.length / results.stats.count).toFixed(2)),
       inBoth('bytes per operation', perOperation),
