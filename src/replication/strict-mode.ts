@@ -16,8 +16,14 @@ function listSloppyCallers(callee: AnyFunction): unknown[] {
   const { prepareStackTrace } = Error;
   const holder: { stack?: unknown } = {};
   // The top-level code of a script has no function, but it has a `this`.
-  const list = (_: Error, frames: NodeJS.CallSite[]) =>
-    frames.map((frame) => frame.getFunction() ?? frame.getThis()).filter(Boolean);
+  const list = (_: Error, frames: NodeJS.CallSite[]) => {
+    const callers = frames.map((frame) => frame.getFunction() ?? frame.getThis());
+    // An asynchronous frame, such as that of `Promise.all`, is visible below a strict one.
+    return callers.slice(
+      0,
+      [...callers, undefined].findIndex((caller) => !caller),
+    );
+  };
   Reflect.set(Error, 'prepareStackTrace', list);
   Error.captureStackTrace?.(holder, callee);
   const { stack } = holder;

@@ -37,6 +37,14 @@ describe.each([
     expect(() => defineSloppily(evaluateSloppy('(state, request) => ({})'))).toThrow(REFUSAL);
   });
 
+  test('accepts a strict handler while Promise.all waits for its definition', async () => {
+    const load = async () => {
+      await Promise.resolve();
+      return define(toSpec((state: object) => ({ state, reply: {} })));
+    };
+    await expect(Promise.all([load()])).resolves.toHaveLength(1);
+  });
+
   test('accepts strict handlers without running them, even if they call sloppy code', () => {
     const calls: unknown[] = [];
     const get = evaluateSloppy('(object) => object.key');
