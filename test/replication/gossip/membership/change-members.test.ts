@@ -90,7 +90,7 @@ describe('a request that has the name of an internal event', () => {
     });
     for (const index of [0, 1]) cluster.start(index);
     const { actor } = cluster.hosts[0]!;
-    actor!.send({ type: 'link.stranded', peer: 'n1' } as never);
+    actor!.send({ type: 'link.found', peer: 'n1' } as never);
     const totals: number[] = [];
     for (const type of names) cluster.ask(0, { type }, ({ total }) => totals.push(total));
     cluster.run(1000);
@@ -98,6 +98,6 @@ describe('a request that has the name of an internal event', () => {
     cluster.run(1000);
     expect(totals).toEqual([...names.keys()]);
     expect(cluster.getStatus(1).entries).toBe(names.length);
-    expect(cluster.hosts[0]!.logs).toEqual([expect.stringContaining("n1 can't catch up")]);
+    expect(cluster.hosts[0]!.logs).toEqual([]);
   });
 });
