@@ -49,7 +49,8 @@ const createError = (type: string) =>
   new TypeError(
     `The ${type} handler must be in JavaScript's strict mode, or a write to a frozen object is silently lost. ` +
       "Add 'use strict' to the top of its file, and of the file that defines the service. " +
-      "If you bundle the application as CommonJS, write an ES module instead, or add 'use strict' as the bundler's banner.",
+      "If you bundle the application as CommonJS, write an ES module instead, or add 'use strict' as the bundler's banner. " +
+      'If a package creates the handler, call it from a function of your own.',
   );
 
 /**
@@ -64,26 +65,4 @@ export function requireStrictMode(handlers: object, define: AnyFunction): void {
   for (const [type, handler] of Object.entries(handlers))
     if (typeof handler === 'function' && (isSloppy(handler) ?? isCallerSloppy))
       throw createError(type);
-}
-
-/**
- * Wraps a handler that `requireStrictMode` may have missed, because another file defines it. Its mode
- * is checked when it first reads a property of its first argument.
- *
- * @param allowsProxy Returns whether a proxy can stand for that argument.
- */
-export function checkModeOnFirstRead<H extends AnyFunction>(
-  type: string,
-  handler: H,
-  allowsProxy: (value: unknown) => boolean,
-): H {
-  if (isSloppy(handler) === false) return handler;
-  let isChecked = false;
-  const get = (target: object, key: string | symbol) => {
-    if (!isChecked && listSloppyCallers(get).includes(handler)) throw createError(type);
-    isChecked = true;
-    return Reflect.get(target, key);
-  };
-  return ((value, request) =>
-    handler(isChecked || !allowsProxy(value) ? value : new Proxy(value, { get }), request)) as H;
 }

@@ -42,7 +42,7 @@ describe.each([
       await Promise.resolve();
       return define(toSpec((state: object) => ({ state, reply: {} })));
     };
-    await expect(Promise.all([load()])).resolves.toHaveLength(1);
+    await expect(Promise.all([load(), load()])).resolves.toHaveLength(2);
   });
 
   test('accepts strict handlers without running them, even if they call sloppy code', () => {
@@ -55,21 +55,26 @@ describe.each([
   });
 });
 
-test('a sloppy handler that passes the check of its definition fails when it reads a map', async () => {
-  const bump = evaluateSloppy(
-    '(map, request) => (map.stats.count++, { change: { stats: map.stats }, reply: {} })',
-  );
+test.each([
+  'map.stats.count++',
+  'Object.entries(map)[0][1].count++',
+  'delete map.stats.count',
+  '(map.stats.added = 1)',
+])('a write fails if a sloppy helper runs %s', async (edit) => {
+  const helper = evaluateSloppy(`(map) => void (${edit})`);
   const node = startNode(
     defineReplicated({
       requests: { open: request(), put: request() },
       value: lastWriterWins(),
-      answer: { open: () => ({ change: { stats: { count: 0 } }, reply: {} }), put: bump },
+      answer: {
+        open: () => ({ change: { stats: { count: 0 } }, reply: {} }),
+        put: (map) => (helper(map), { change: { stats: map.stats }, reply: {} }),
+      },
     }),
   );
   await node.ask({ type: 'open' });
-  for (let count = 0; count < 2; count++)
-    expect(await node.ask({ type: 'put' })).toMatchObject({
-      code: 14,
-      text: expect.stringMatching(REFUSAL),
-    });
+  expect(await node.ask({ type: 'put' })).toMatchObject({
+    code: 14,
+    text: expect.stringContaining('Cannot modify the value of "stats"'),
+  });
 });
