@@ -3,8 +3,8 @@ import { ANOMALIES } from './transactions/anomalies/anomaly-types.ts';
 
 // A later read can still return a value that looks `lost`.
 const sets = ['repeated', 'invented', 'hidden', 'stale'];
-// Only final reads are checked, and no add follows them.
-const counters = ['wrong sum'];
+// No add follows the final reads.
+const counters = ['wrong sum', 'impossible sum'];
 const transactions = Object.keys(ANOMALIES).filter((type) => ANOMALIES[type]!.rulesOut.length > 0);
 // A later reply can undo `unseen`, `lost-write`, and `lost-commit`.
 const kafka: KafkaAnomalyType[] = [

@@ -29,6 +29,18 @@ const createSet =
     ];
   };
 
+const counter: Store = (values, at, flaw) => {
+  const sum = (count: number) => values.slice(0, count).reduce((total, value) => total + value, 0);
+  const flawed = { 'invents a sum': sum(at + 1) + 1, 'has a stale read': sum(at) }[flaw];
+  return [
+    ...values.flatMap((value, i): Step[] => [
+      ['add', value, 'ok'],
+      ['read', null, 'ok', (i === at && flawed) || sum(i + 1)],
+    ]),
+    ['read', null, 'ok', sum(values.length), undefined, FINAL],
+  ];
+};
+
 const register: Store = (values, at, flaw) =>
   values.flatMap((value, i): Step[] => {
     const key = value % 3;
@@ -49,12 +61,17 @@ const log: Store = (values, at, flaw) =>
     const offset = 2 * i + 1;
     const has = (name: string) => i === at && flaw === name;
     const invented = has('invents a message') ? [[offset + 1, NEVER_WRITTEN]] : [];
-    const committed = has('invents an offset')
-      ? NEVER_WRITTEN
-      : has('reports offset 0')
-        ? 0
-        : offset;
+    const committed =
+      has('invents an offset') || has('invents an offset after a failed poll')
+        ? NEVER_WRITTEN
+        : has('reports offset 0')
+          ? 0
+          : offset;
+    const failure: Step[] = flaw.endsWith('after a failed poll')
+      ? [['poll', [['poll']], 'fail']]
+      : [];
     return [
+      ...failure,
       ['send', [['send', 'k', value]], 'ok', [['send', 'k', [offset, value]]]],
       ['poll', [['poll']], 'ok', [['poll', { k: [[offset, value], ...invented] }]]],
       ['assign', ['k'], 'ok', ['k'], undefined, { committed: { k: committed } }],
@@ -107,11 +124,18 @@ const readCommitted = { consistencyModels: ['read-committed'] };
 describe.each<[string, Store, Record<string, unknown[]>, Record<string, unknown>?]>([
   ['broadcast', createSet('broadcast'), setFlaws, {}],
   ['g-set', createSet('add'), setFlaws, {}],
+  ['g-counter', counter, { 'invents a sum': FAILS, 'has a stale read': PASSES }, {}],
   ['lin-kv', register, { 'reads null': FAILS, 'finds no key': FAILS, 'refuses a cas': WARNS }, {}],
   [
     'kafka',
     log,
-    { 'invents a message': STOPS_MAELSTROM, 'invents an offset': FAILS, 'reports offset 0': WARNS },
+    {
+      'invents a message': STOPS_MAELSTROM,
+      'invents an offset': FAILS,
+      'invents an offset after a failed poll': FAILS,
+      'is correct after a failed poll': PASSES,
+      'reports offset 0': WARNS,
+    },
     {},
   ],
   [
@@ -161,4 +185,28 @@ describe.each<[string, Store, Record<string, unknown[]>, Record<string, unknown>
       fc.assert(property, { numRuns: 25 });
     },
   );
+});
+
+it.each([
+  [[], false],
+  [[['poll', [['poll']], 'fail']], true],
+])('a skip after an empty poll and %j has the verdict %s', (failures, expected) => {
+  const poll = (records: number[][]): Step => [
+    'poll',
+    [['poll']],
+    'ok',
+    [['poll', { k: records }]],
+  ];
+  const send = (n: number): Step => ['send', [['send', 'k', n]], 'ok', [['send', 'k', [n, n]]]];
+  const steps = [
+    ...[1, 2, 3].map(send),
+    poll([[1, 1]]),
+    poll([]),
+    ...failures,
+    poll([[3, 3]]),
+    ['assign', [], 'ok'],
+    poll([[2, 2]]),
+  ];
+  const results = checkWorkloadHistory('kafka', buildSequentialHistory(steps), {});
+  expect(getRunVerdict(results, 'default')['valid?']).toBe(expected);
 });

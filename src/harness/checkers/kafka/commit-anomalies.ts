@@ -12,8 +12,16 @@ export function findInventedCommits(operations: readonly KafkaOperation[]): LogA
   const committedAt = new Map<string, number>();
   /** For each key, the invocation index of the first poll that committed any offset. */
   const anyCommittedAt = new Map<KafkaKey, number>();
-  /** The invocation index of the first unsuccessful poll, which may have committed any offset. */
+  /** The invocation index of the first unsuccessful poll, which may have committed any existing offset. */
   let unknownFrom = Infinity;
+  const existing = new Set<string>();
+  /** The keys with a message whose offset is unknown. */
+  const incomplete = new Set<KafkaKey>();
+  for (const send of operations) {
+    if (send.f !== 'send') continue;
+    if (send.offset === undefined) incomplete.add(send.key);
+    else existing.add(toCommitKey(send.key, send.offset));
+  }
   for (const poll of operations) {
     if (poll.f !== 'poll') continue;
     if (poll.type !== 'ok') unknownFrom = Math.min(unknownFrom, poll.invoked);
@@ -24,9 +32,13 @@ export function findInventedCommits(operations: readonly KafkaOperation[]): LogA
     }
   }
   return operations.flatMap((operation): LogAnomaly[] => {
-    if (operation.f !== 'assign' || unknownFrom < operation.ended) return [];
+    if (operation.f !== 'assign') return [];
     const { committed = {}, ended } = operation;
+    const mayBeUnseen = (key: KafkaKey, offset: number) =>
+      unknownFrom < ended &&
+      (offset <= 0 || incomplete.has(key) || existing.has(toCommitKey(key, offset)));
     const isInvented = (key: KafkaKey, offset: number) =>
+      !mayBeUnseen(key, offset) &&
       (committedAt.get(toCommitKey(key, offset)) ?? Infinity) > ended &&
       (offset !== 0 || (anyCommittedAt.get(key) ?? Infinity) < ended);
     return Object.entries(committed)

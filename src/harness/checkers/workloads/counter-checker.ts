@@ -1,5 +1,5 @@
 import { FinalReadTracker } from './final-read-tracker.ts';
-import { Suspicion, createUnknownFinding } from '../finding.ts';
+import { Suspicion, createUnknownFinding, createWrongDataFinding } from '../finding.ts';
 import { jsonKey } from '../../../node/wire/json/canonical-json.ts';
 import type { HistoryOperation } from '../../history/operation-tracker.ts';
 import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
@@ -27,11 +27,17 @@ const MAX_DIAGRAM_POINTS = 500;
 
 /**
  * Checks a counter as Maelstrom does. Each final read must equal the sum of all acknowledged adds
- * plus some subset of the indeterminate adds. Earlier reads may be stale.
+ * plus some subset of the indeterminate adds. Earlier reads may be stale, but not invented.
  */
 export class CounterChecker implements Checker {
   #sum = 0;
   #isChanged = false;
+  /** The sums of the negative and of the positive adds that have begun. */
+  readonly #bounds: IntegerRange = [0, 0];
+  readonly #invented = createWrongDataFinding(
+    'impossible sum',
+    'Reads returned a value that no adds could produce.',
+  );
   readonly #indeterminateAdds = new Set<HistoryOperation>();
   readonly #finalReads: { process: number; event: number; value: unknown }[] = [];
   readonly #finalReadTracker = new FinalReadTracker();
@@ -41,6 +47,7 @@ export class CounterChecker implements Checker {
     this.#finalReadTracker.begin(operation);
     if (operation.f !== 'add') return;
     this.#indeterminateAdds.add(operation);
+    this.#bounds[Number(operation.asked) < 0 ? 0 : 1] += Number(operation.asked);
     this.#isChanged ||= operation.asked !== 0;
   }
 
@@ -54,6 +61,11 @@ export class CounterChecker implements Checker {
       this.#finalReads.push({ process, event: completion.index, value: completion.value });
     }
     const { index, time, value } = completion;
+    const [low, high] = this.#bounds;
+    if (f === 'read' && !isFinal && typeof value === 'number' && (value < low || value > high)) {
+      this.#invented.add({ process, event: index, value, expected: formatRanges([this.#bounds]) });
+      this.#invented.sentence ||= `A read returned ${value}, but the adds until then could sum only to ${formatRanges([this.#bounds])}`;
+    }
     const read = f === 'read' && typeof value === 'number' && { read: value, isFinal };
     this.#steps.add(index, () => ({ at: time, sum: this.#sum, ...read }), isFinal);
   }
@@ -81,6 +93,7 @@ export class CounterChecker implements Checker {
     return {
       findings: [
         sums ? wrong : createUnknownFinding('undecided', TOO_MANY_SUMS),
+        ...(wrong.count === 0 ? [this.#invented] : []),
         ...(this.#isChanged ? [] : [noAdds]),
         this.#finalReadTracker.createFailureFinding(nodes),
       ],
