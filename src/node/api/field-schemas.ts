@@ -41,12 +41,16 @@ function getValidator(field: unknown): Validate | undefined {
 
 const NESTING_HINT = ". If its schema contains another library's schema, use only one library";
 
+/** Anchored, because another error can quote the input. */
+const ZOD_ASYNC_ERROR =
+  /^\S*Error: (?:Encountered Promise|Async\w* \w+ encountered) during synchronous/;
+
 /** Zod also returns a promise if a callback throws. Only an error message tells the two apart. */
 function rethrowCallbackError(schema: { safeParse?(value: unknown): unknown }, value: unknown) {
   try {
     schema.safeParse?.(value);
   } catch (error) {
-    if (!String(error).includes('during synchronous parse')) throw error;
+    if (!ZOD_ASYNC_ERROR.test(String(error))) throw error;
   }
 }
 

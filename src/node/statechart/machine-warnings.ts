@@ -76,10 +76,10 @@ function findMissingNames({ parts }: Contents): string[] {
 
 function findUndefinedActions({ states }: Contents): string[] {
   return states
-    .filter((state) => listActions(state).includes(undefined))
+    .filter((state) => listActions(state).some((action) => !action))
     .map(
       (state) =>
-        `A list of actions in ${describeLocation(state)} contains undefined, so running it throws an error. Check the spelling and the import of each action.`,
+        `A list of actions in ${describeLocation(state)} contains undefined or false, so running it throws an error. Check the spelling and the import of each action.`,
     );
 }
 
