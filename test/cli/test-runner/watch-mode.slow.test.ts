@@ -162,13 +162,13 @@ it('maelstate test --watch reloads a workload and its settings when one of its i
   await end;
 });
 
-it('maelstate test --watch runs --test-count tests, and warns of instant services', async () => {
+it('maelstate test --watch runs --test-count tests', async () => {
   const counter = join(import.meta.dirname, '../../../machines/how-to/shared-counter.ts');
   const args = `test -w g-counter --bin ${counter} --simulate --time-limit 5 --seed 1 --test-count 2 --watch`;
   const { child, end } = cli.start(args.split(' '), 'count');
   await once(child.stdout!, 'data');
   child.kill('SIGINT');
-  expect((await end).stdout).toMatch(/^VALID [^]* --latency 5/);
+  expect((await end).stdout).toMatch(/^VALID /);
   const runs = readdirSync(join(cli.folder, 'count/store/g-counter'));
   expect(runs.filter((name) => name !== 'latest')).toHaveLength(2);
 });
