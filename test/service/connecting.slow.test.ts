@@ -82,7 +82,7 @@ describeOnNats('a node that connects to NATS', () => {
     const ann = { NATS_USER: 'ann', NATS_PASSWORD: 'x' };
     const node = start(server, 'prod', ann);
     await node.ready();
-    const command = `ask acquire '{"lock":"a","owner":"ann"}' --nats ${server.url} --cluster prod`;
+    const command = `request acquire '{"lock":"a","owner":"ann"}' --nats ${server.url} --cluster prod`;
     const result = await cli.runShell(`NATS_USER=ann NATS_PASSWORD=x ${cliBin} ${command}`);
     expect(result).toMatchObject({ status: 0, stdout: '{}\n', stderr: '' });
 

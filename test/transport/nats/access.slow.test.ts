@@ -110,7 +110,7 @@ describeOnNats('NATS authentication', () => {
     execFileSync(process.execPath, [writeCredentials, directory]);
     const other = await NatsServer.start('--config', join(directory, 'server.conf'));
     const runRequest = (variables: string) =>
-      cli.runShell(`${variables} ${cliBin} ask holders --nats ${other.url}`);
+      cli.runShell(`${variables} ${cliBin} request holders --nats ${other.url}`);
     // An authenticated client gets node-not-found, because no service is running.
     expect((await runRequest('')).stderr).toMatch(/authoriz/i);
     expect((await runRequest(`NATS_CREDS=${directory}/ann.creds`)).stderr).toMatch(
