@@ -38,12 +38,18 @@ describe('gossip services under random faults, in simulated time', () => {
 });
 
 test.each([
-  ['NATS never stops a node', 'isSupervised: true', 'isSupervised: false'],
-  ['ready means data', 'return !gossip.isBehind &&', 'return false &&'],
-])('the generated test finds a bug that breaks "%s"', async (rule, find, put) => {
-  const build = new Build(undefined, [...SMALL_BATCHES, [find, put]]);
+  [
+    'NATS never stops a node',
+    [
+      ['ignoreAuthErrorAbort: true,\n', ''],
+      ['return gossip.connect(', 'wire.onFatalError(fail); $&'],
+    ],
+  ],
+  ['ready means data', [['.context.sources !== void 0', '.context.sources === null']]],
+])('the generated test finds a bug that breaks "%s"', async (rule, edits) => {
+  const build = new Build(undefined, [...SMALL_BATCHES, ...edits]);
   let isFound = false;
-  for (let seed = 1; seed <= 200 && !isFound; seed++)
+  for (let seed = 1; seed <= 25 && !isFound; seed++)
     isFound = (await Scenario.run(build, seed)).oracle.problems.has(rule);
   expect(isFound).toBe(true);
 });
