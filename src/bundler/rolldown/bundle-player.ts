@@ -66,7 +66,8 @@ export async function bundlePlayer(input: PlayerBundleInput): Promise<string> {
   ].join('\n');
   const { code: script } = await bundle(module ?? playerFile, {
     entry,
-    output: { format: 'iife', minify: true, banner: PROCESS_SHIM + STARTUP_ERROR_HANDLER },
+    // A banner would precede the directive for strict mode, and disable it.
+    output: { format: 'iife', minify: true, intro: PROCESS_SHIM + STARTUP_ERROR_HANDLER },
   });
   return script;
 }
