@@ -75,7 +75,11 @@ export const guarantees = {
   'g-set': durable('g-set'),
   'g-counter': durable('g-counter'),
   'pn-counter': durable('pn-counter'),
-  'lin-kv': linearizable('lin-kv'),
+  'lin-kv': {
+    ...linearizable('lin-kv'),
+    // Many partitions make it likely that one isolates the leader while it gets writes.
+    also: [{ nemesis: ['partition'], nemesisInterval: 1, timeLimit: 30, latency: 5 }],
+  },
   kafka: {
     ...linearizable('kafka'),
     description: 'keeps every message at its acknowledged offset',

@@ -27,7 +27,7 @@ async function runSimulations(tests: ReturnType<typeof createRaftTest>[]) {
 describe('the Raft invariants', () => {
   it('hold in every state of a three-node cluster under network faults', async () => {
     const { broken, seen } = await runSimulations(
-      seeds(runs(3, 40)).map((seed) => createRaftTest(seed)),
+      seeds(runs(5, 40)).map((seed) => createRaftTest(seed)),
     );
     expect(broken).toEqual([]);
     expect(seen.elections).toBeGreaterThan(4);

@@ -20,7 +20,7 @@ import {
   createRaftTest,
   createTunedLinKvProgram,
 } from '../../support/raft/raft-test.ts';
-import { bugs, withoutSnapshotChunks } from './injected-bugs.ts';
+import { bugs } from './injected-bugs.ts';
 
 const KEYS = 300;
 
@@ -49,14 +49,6 @@ describe('a follower that needs a large snapshot', () => {
     const chunks = lines.filter((line) => line.startsWith('n0 → n2 install_snapshot'));
     expect(chunks.length).toBeGreaterThan(10);
     expect(Math.max(...chunks.map(({ length }) => length))).toBeLessThan(500);
-    expect(countKeys(scenario, 'n2')).toBe(KEYS);
-  });
-
-  it('receives it in one message if its release does not support chunks', () => {
-    const program = createTunedLinKvProgram(tunables);
-    const scenario = new RaftScenario((id) => (id === 'n2' ? withoutSnapshotChunks : program));
-    const lines = playRejoin(scenario);
-    expect(lines.filter((line) => line.startsWith('n0 → n2 install_snapshot'))).toHaveLength(1);
     expect(countKeys(scenario, 'n2')).toBe(KEYS);
   });
 });

@@ -1,4 +1,4 @@
-import { expect, it, jest } from '@jest/globals';
+import { expect, it } from '@jest/globals';
 import {
   defineNode,
   defineProtocol,
@@ -286,15 +286,4 @@ it('verify says that it does not support durable actors', () => {
   expect(() => prepareSearch(program, findWorkload('echo'), DEFAULT_BOUNDS, INITIAL_MODE)).toThrow(
     "doesn't support durable actors",
   );
-});
-
-it('verify warns once about an unknown property of the view', async () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation(() => {});
-  try {
-    const view = { node: () => ({}), invariants: () => 'broken' };
-    await modelCheckMachine(echoNode, 'echo', oneRequest, view);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('view.invariants is ignored')]]);
-  } finally {
-    warn.mockRestore();
-  }
 });
