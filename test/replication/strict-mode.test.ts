@@ -27,13 +27,13 @@ describe.each([
     'function (state, request) { args[0].push(1); }',
   ];
 
-  test.each(forms)('refuses the sloppy handler %s without running it', (form) => {
+  test.each(forms)('rejects the sloppy handler %s without running it', (form) => {
     const calls: unknown[] = [];
     expect(() => define(toSpec(evaluateSloppy(form, calls)))).toThrow(REFUSAL);
     expect(calls).toEqual([]);
   });
 
-  test('refuses a handler of any form if sloppy code defines the service', () => {
+  test('rejects a handler of any form if sloppy code defines the service', () => {
     expect(() => defineSloppily(evaluateSloppy('(state, request) => ({})'))).toThrow(REFUSAL);
   });
 

@@ -20,7 +20,7 @@ export function encodeMessage(message: Message, msgId?: number): string {
 }
 
 /**
- * Like `encodeMessage`, for a node of a service. Only a reply converts stored numbers and refuses a
+ * Like `encodeMessage`, for a node of a service. Only a reply converts stored numbers and rejects a
  * `Map` or `Set`, because other messages replicate state that the service has already accepted.
  */
 export function encodeServiceMessage(message: Message, msgId?: number): string {

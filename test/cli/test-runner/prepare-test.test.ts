@@ -31,7 +31,7 @@ async function prepareCheck(args: string[], given = {}) {
 test.each([
   ['an absolute path', ['--data-dir', used]],
   ['a relative path', [`--data-dir=${basename(used)}`]],
-])('a data directory with data is refused, given %s', async (_, args) => {
+])('a data directory with data is rejected, given %s', async (_, args) => {
   expect(await prepareCheck(args)).toThrow(`${used} is not empty`);
 });
 

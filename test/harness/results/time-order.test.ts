@@ -38,13 +38,13 @@ describe.each(Object.entries(formats))('checkHistory, given %s,', (name, format)
     ...operation(1, readAt, 'read', value),
   ];
 
-  it('refuses a history that is valid only in the order of its lines', () => {
+  it('rejects a history that is valid only in the order of its lines', () => {
     expect(() => check(concatenate(200, 2))).toThrow(
       /not in time order: event 4 .* is valid in the order of its lines, but invalid/,
     );
   });
 
-  it('refuses a history that is valid only in the order of its times', () => {
+  it('rejects a history that is valid only in the order of its times', () => {
     expect(() => check(concatenate(200, 1))).toThrow(
       'is invalid in the order of its lines, but valid',
     );

@@ -113,7 +113,8 @@ it.concurrent.each(some(cases, 2))(
 );
 
 it.concurrent('forwards_for_ever.py fails challenge 3b', async () => {
-  const command = 'challenge 3b --bin ../forwards_for_ever.py --time-limit 3 --seed 1 --max-messages 50000';
+  const command =
+    'challenge 3b --bin ../forwards_for_ever.py --time-limit 3 --seed 1 --max-messages 50000';
   const { status, stdout } = await cli.run(command.split(' '), 'loop');
   expect(stdout).toMatch(/Message limit exceeded[^]* loop {2}Nodes sent many duplicate messages/);
   const [, headline] = /^[A-Z]+ {2}broadcast: .*\n(.*)/m.exec(stdout)!;

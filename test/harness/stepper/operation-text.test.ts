@@ -46,7 +46,7 @@ it.each([
   ['lin-kv', 'write 1'],
   ['lin-kv', 'cas 1 2'],
   ['lin-kv', 'read'],
-])('the %s workload refuses "%s", which lacks a value', (name, text) => {
+])('the %s workload rejects "%s", which lacks a value', (name, text) => {
   expect(() => parseOperationText(findWorkload(name), text.split(' '))).toThrow(/Example: \w+ \S/);
 });
 

@@ -28,14 +28,14 @@ it.each([
         workload: { ...findWorkload('echo'), createSource() {}, createJudge() {} },
       }),
   ],
-])('the removed name for %s is refused', async (replacement, use) => {
+])('the removed name for %s is rejected', async (replacement, use) => {
   await expect(async () => use()).rejects.toThrow(`Rename it to "${replacement}".`);
 });
 
 const variables = { KEEP_ENDED: 'RETENTION', OTHERS: 'REMOTES', PATIENCE: 'LEADER_WAIT_TIMEOUT' };
 afterEach(() => Object.keys(variables).forEach((name) => delete process.env[`ACTORS_${name}`]));
 
-it.each(Object.entries(variables))('the variable ACTORS_%s is refused', (removed, replacement) => {
+it.each(Object.entries(variables))('the variable ACTORS_%s is rejected', (removed, replacement) => {
   process.env[`ACTORS_${removed}`] = '1';
   const definition = toServiceDefinition(order, 'order')!;
   expect(() => parseNodeArguments(definition, [], () => {})).toThrow(`to ACTORS_${replacement}.`);

@@ -8,7 +8,7 @@ interface Collection {
 }
 
 /**
- * Refuses a `Map` or `Set` in a message, because JSON encodes it as `{}`.
+ * Rejects a `Map` or `Set` in a message, because JSON encodes it as `{}`.
  *
  * @param part The part of the body that was serialized.
  * @param json The serialized part. A part without `{}` isn't searched.

@@ -1,4 +1,4 @@
-// The number of leaders is known by construction, so each tool must report it or refuse the view.
+// The number of leaders is known by construction, so each tool must report it or reject the view.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -170,12 +170,12 @@ describe('with a copy of the module for each node', () => {
     },
   );
 
-  it.each(Object.keys(refusedSummaries))('both refuse a summary with %s', async (way) => {
+  it.each(Object.keys(refusedSummaries))('both reject a summary with %s', async (way) => {
     await expect(findViolations('source', way)).rejects.toThrow(`view.node returned ${way}.`);
     await expect(checkModel(way)).rejects.toThrow(`view.node returned ${way}.`);
   });
 
-  it.each(Object.keys(refusedVariables))('both refuse an invariant that uses %s', async (way) => {
+  it.each(Object.keys(refusedVariables))('both reject an invariant that uses %s', async (way) => {
     const message = `view.invariant uses the module's variable "${way}"`;
     await expect(findViolations('source', way)).rejects.toThrow(message);
     await expect(checkModel(way)).rejects.toThrow(message);

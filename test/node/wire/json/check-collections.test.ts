@@ -41,11 +41,11 @@ it.each<[string, (body: Body) => unknown]>([
   ['a simulated node', copyMessageBody],
   ['an HTTP response', encodeJsonBody],
   ["a service's client", copyAsJson],
-])('%s refuses a Map or Set anywhere in a message, and names its place', (_, encode) => {
+])('%s rejects a Map or Set anywhere in a message, and names its place', (_, encode) => {
   expect(() => fc.assert(refusesExactlyCollections(encode))).not.toThrow();
 });
 
-it('a process refuses a Set in a List, which caches its JSON', () => {
+it('a process rejects a Set in a List, which caches its JSON', () => {
   const encode = (items: unknown) =>
     encodeMessage({ src: 'n0', dest: 'n1', body: { type: 'put', items } });
   const list = List.of<unknown>([{}]);
