@@ -258,8 +258,20 @@ const cases: [title: string, workload: string, steps: Step[], found: ExpectedFin
   [
     'a committed offset from an indeterminate poll',
     'kafka',
-    [send(11, 0), poll([0, 11]), ['poll', [['poll']], 'info'], assign({ 1: 5 })],
+    [
+      send(11, 0),
+      send(12, 5),
+      ['poll', [['poll']], 'info'],
+      assign({ 1: 5 }),
+      poll([0, 11], [5, 12]),
+    ],
     {},
+  ],
+  [
+    'a committed offset without a message, after an indeterminate poll',
+    'kafka',
+    [send(11, 0), poll([0, 11]), ['poll', [['poll']], 'info'], assign({ 1: 5 })],
+    { 'invented-commit': warning },
   ],
 ];
 
