@@ -26,6 +26,7 @@ export declare const warehouse: AnyStateMachine;
 export declare const machine: AnyStateMachine;
 export declare const node: AnyStateMachine;
 
+export declare const serve: typeof import('maelstate/service').serve;
 export declare const app: Hono;
 export declare const orders: Served;
 export declare const request: Request;

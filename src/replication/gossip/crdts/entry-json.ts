@@ -28,12 +28,13 @@ export function describeValue(value: unknown): string {
 /**
  * Returns the value that a JSON round trip would give. It shares no object with the handler.
  *
+ * @param keepsItems Whether `undefined` is an error where JSON would turn it into `null`.
  * @throws TypeError if the round trip would lose anything but `undefined` or the sign of 0.
  */
-export function copyEntry(value: unknown, depth = 0): Json {
+export function copyEntry(value: unknown, keepsItems = false, depth = 0): Json {
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   if (Number.isFinite(value)) return (value as number) + 0;
-  if (value === null || value === undefined) return null;
+  if (value === null || (value === undefined && !keepsItems)) return null;
   if (depth === MAX_DEPTH)
     throw new TypeError(
       `A change must be JSON, but it has a cycle or more than ${MAX_DEPTH} levels. Store IDs instead of links.`,
@@ -42,7 +43,7 @@ export function copyEntry(value: unknown, depth = 0): Json {
     // oxlint-disable-next-line no-new-array -- `push` would leave room for more items
     const items = new Array<Json>(value.length);
     for (let index = 0; index < items.length; index++)
-      items[index] = copyEntry(value[index], depth + 1);
+      items[index] = copyEntry(value[index], keepsItems, depth + 1);
     return items;
   }
   if (isPlainObject(value)) {
@@ -53,13 +54,27 @@ export function copyEntry(value: unknown, depth = 0): Json {
       // Without an own property, assigning to `__proto__` would set the prototype.
       if (name === '__proto__')
         Object.defineProperty(copy, name, { writable: true, enumerable: true, configurable: true });
-      copy[name] = copyEntry(child, depth + 1);
+      copy[name] = copyEntry(child, keepsItems, depth + 1);
     }
     return copy;
   }
   if (EXACT_NUMBER in Object(value)) return value as Json;
   throw new TypeError(
     `A change must be JSON, but it contains ${describeValue(value)}. Convert that to a string, a finite number, an array, or a plain object.`,
+  );
+}
+
+/** Compares two JSON values, ignoring the order of properties. */
+export function isSameJson(stored: unknown, copy: unknown): boolean {
+  if (stored === copy) return true;
+  const isComparable = Array.isArray(stored)
+    ? Array.isArray(copy) && copy.length === stored.length
+    : isPlainObject(stored) && isPlainObject(copy);
+  if (!isComparable) return false;
+  const [a, b] = [stored, copy] as [Record<string, unknown>, Record<string, unknown>];
+  const names = Object.keys(a);
+  return (
+    names.length === Object.keys(b).length && names.every((name) => isSameJson(a[name], b[name]))
   );
 }
 

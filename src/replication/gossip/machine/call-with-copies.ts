@@ -1,4 +1,4 @@
-import { copyEntry, isPlainObject } from '../crdts/entry-json.ts';
+import { copyEntry, isSameJson } from '../crdts/entry-json.ts';
 import { isLazyRecord } from '../crdts/lazy-record.ts';
 
 /**
@@ -27,17 +27,4 @@ export function callWithCopies<R>(handler: (value: any) => R, value: unknown): R
     );
   }
   return result;
-}
-
-function isSameJson(stored: unknown, copy: unknown): boolean {
-  if (stored === copy) return true;
-  const isComparable = Array.isArray(stored)
-    ? Array.isArray(copy) && copy.length === stored.length
-    : isPlainObject(stored) && isPlainObject(copy);
-  if (!isComparable) return false;
-  const [a, b] = [stored, copy] as [Record<string, unknown>, Record<string, unknown>];
-  const names = Object.keys(a);
-  return (
-    names.length === Object.keys(b).length && names.every((name) => isSameJson(a[name], b[name]))
-  );
 }

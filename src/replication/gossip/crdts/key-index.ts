@@ -1,0 +1,48 @@
+import type { Json } from 'maelstate';
+import { VersionedMap } from '../../collections/versioned-map.ts';
+
+/** How a ready-made service stores its keys in the registers `R`. A key can have several registers. */
+export interface KeyLayout<R> {
+  /** Returns the key that a register belongs to, given the JSON of the register's own key. */
+  toKey(register: string): string;
+  /** Returns a key's value, or `undefined` if it has none. */
+  get(registers: R, key: string): Json | undefined;
+}
+
+/** An immutable, sorted set of the keys that have a value, so that a listing skips the deleted ones. */
+export class KeyIndex<R> {
+  readonly layout: KeyLayout<R>;
+  readonly #keys: VersionedMap<string, true>;
+
+  constructor(layout: KeyLayout<R>, keys = VersionedMap.of<string, true>()) {
+    this.layout = layout;
+    this.#keys = keys;
+  }
+
+  /** Returns the keys that the given registers belong to. */
+  toKeys(registers: Iterable<string>): Set<string> {
+    const keys = new Set<string>();
+    for (const register of registers) keys.add(this.layout.toKey(register));
+    return keys;
+  }
+
+  update(registers: R, changed: Iterable<string>): KeyIndex<R> {
+    let keys = this.#keys;
+    for (const key of this.toKeys(changed)) {
+      if (this.layout.get(registers, key) === undefined) keys = keys.delete(key);
+      else if (!keys.has(key)) keys = keys.set(key, true);
+    }
+    return keys === this.#keys ? this : new KeyIndex(this.layout, keys);
+  }
+
+  /** Returns the keys that start with `prefix`, in order, with their values. */
+  list(registers: R, prefix: string): [key: string, value: Json][] {
+    const entries: [string, Json][] = [];
+    for (const [key] of this.#keys.entriesFrom(this.#keys.countBefore(prefix))) {
+      if (!key.startsWith(prefix)) break;
+      const value = this.layout.get(registers, key); // The key may have just expired.
+      if (value !== undefined) entries.push([key, value]);
+    }
+    return entries;
+  }
+}
