@@ -1,6 +1,6 @@
 import type { EndpointId, GossipProgress } from 'maelstate';
 import type { ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
-import type { GossipBody } from '../protocol/messages.ts';
+import type { Incoming } from '../protocol/messages.ts';
 import type { Peer, Routes } from '../routing/plan-routes.ts';
 
 /*
@@ -16,6 +16,10 @@ import type { Peer, Routes } from '../routing/plan-routes.ts';
 export interface Handover {
   /** The entries that the peers must have. It is set from the start of the handover. */
   handoverTarget?: VersionVector;
+  /** For each peer, how much of the target, and of a state that it is receiving, it last reported. */
+  peerPositions?: Readonly<Record<EndpointId, string>>;
+  /** The number of changes of `peerPositions`. */
+  handoverSteps?: number;
   /** The members that the service has found stopped or silent, by asking NATS. */
   absentPeers?: readonly EndpointId[];
   /** Once set, the node ignores gossip, so that it confirms no entry that it won't pass on. */
@@ -30,12 +34,26 @@ export const createHandover = ({ peers }: Routes, latestLog: ReplicatedLog) => (
 });
 
 /**
- * Returns the new target after a peer's message, or `undefined` if the target stays.
+ * Returns the changes that a peer's message makes to a handover.
  *
  * @param latestLog The log that has the message's entries.
  */
-export function extendHandover(node: Handover, { ask }: GossipBody, latestLog: ReplicatedLog) {
-  return node.handoverTarget && ask ? { handoverTarget: latestLog.version() } : undefined;
+export function advanceHandover(
+  { handoverTarget: target, peerPositions, handoverSteps = 0 }: Handover,
+  { src, body: { ask, has, map } }: Incoming,
+  latestLog: ReplicatedLog,
+): Handover | undefined {
+  if (!target) return undefined;
+  const extension = ask ? { handoverTarget: latestLog.version() } : undefined;
+  if (!has) return extension;
+  const counts = Object.entries(target).map(([origin, count]) => Math.min(count, has[origin] ?? 0));
+  const position = `${counts.reduce((sum, count) => sum + count, 0)} ${map?.staged?.count}`;
+  if (position === peerPositions?.[src]) return extension;
+  return {
+    ...extension,
+    peerPositions: { ...peerPositions, [src]: position },
+    handoverSteps: handoverSteps + 1,
+  };
 }
 
 /** Returns whether a peer has the target. A lost peer may have stopped, so it doesn't count. */
