@@ -11,13 +11,6 @@ export interface MapSnapshot {
 export const isMapSnapshot = (snapshot: unknown): snapshot is MapSnapshot =>
   Object.hasOwn(Object(snapshot), KEY);
 
-/** Returns whether all keys of a map have expired. Its state then has one entry, with the time 0. */
-export function isExpiredMap(snapshot: unknown): boolean {
-  if (!isMapSnapshot(snapshot) || !snapshot[KEY]?.[Symbol.iterator]) return false;
-  const [first, second] = snapshot[KEY] as Iterable<{ time: number }>;
-  return first?.time === 0 && !second;
-}
-
 /**
  * Yields the payloads of the frames that hold a map's state, which can be too large for one string or
  * for the heap. The snapshot comes last, so an incomplete file has none.

@@ -145,17 +145,9 @@ it.each([
   },
 );
 
-const createMapSnapshot = (entries: object[]) => ({
-  'maelstate.map': { version: {}, entries, [Symbol.iterator]: () => entries.values() },
-});
-const placeholder = { time: 0, by: '', writes: [['']] };
-const liveEntry = { time: 1, by: 'n0', writes: [['a', 1]] };
-
 it.each([
-  ['waits for a queued compaction of an expired map', createMapSnapshot([placeholder]), true],
-  ['ignores a map with a key', createMapSnapshot([liveEntry]), false],
-  ['ignores a map that merged a placeholder', createMapSnapshot([placeholder, liveEntry]), false],
-  ['ignores another snapshot', [placeholder], false],
+  ['waits for a queued compaction of a map', { 'maelstate.map': { entries: [] } }, true],
+  ['ignores another snapshot', [], false],
 ])('Committer.onceErased %s', async (_, snapshot, waits) => {
   const steps: string[] = [];
   const compact = async () => {

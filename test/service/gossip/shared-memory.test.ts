@@ -90,10 +90,40 @@ it('a closed service returns its room, and a counter needs none', async () => {
   const hits = await start(
     defineReplicated({ requests: { add: request() }, value: counter, answer }),
   );
-  expect([await fill([first]), await fill([second]), await hits.add()]).toEqual([100, 0, {}]);
+  expect([await fill([first]), await fill([second]), await hits.add()]).toEqual([100, 1, {}]);
   await first.close();
-  expect(await fill([second])).toBe(100);
+  expect(await fill([second])).toBe(99);
 });
+
+it.each([1, 4])('a small map accepts every small change next to %d full ones', async (count) => {
+  const flags = await start();
+  await flags.put({ change: { signups: 'open' } });
+  await fill(await Promise.all(Array.from({ length: count }, () => start())));
+  await flags.put({ change: { signups: 'closed', theme: 'dark' } });
+  await flags.put({ change: {}, deleted: ['theme'] });
+  expect(await flags.get()).toEqual({ map: { signups: 'closed' } });
+  const { logBytes, logLimitBytes } = await getStatus(flags);
+  expect(logBytes).toBeLessThan(logLimitBytes);
+});
+
+it.each([
+  ['a map', lastWriterWins(), 100],
+  ['an expiring map', lastWriterWins({ ttlMs: 1e6 }), 50],
+  ['a set', growingSet, 66],
+])(
+  '%s rejects one change that would take it far above the limit',
+  async (_name, value, fitting) => {
+    const service = await start(defineMap(value));
+    const put = (count: number, prefix: string) => {
+      const keys = Array.from({ length: count }, (_, key) => [prefix + key, PERCENT_TEXT]);
+      return service.put({ change: Object.fromEntries(keys) });
+    };
+    await expect(put(1.5 * fitting, 'a')).rejects.toThrow('would take the log far above');
+    await put(0.8 * fitting, 'a');
+    await expect(put(0.8 * fitting, 'b')).rejects.toMatchObject({ code: 14 });
+    expect(await fill([service], 1)).toBe(1);
+  },
+);
 
 it('a map alerts once while another service keeps making room for one more key', async () => {
   const [map, other] = [await start(), await start()];

@@ -2,6 +2,7 @@ import { type Json, type NodeDefinition, seeded } from 'maelstate';
 import TinyQueue from 'tinyqueue';
 import { type AnyActor, createActor } from 'xstate';
 import { watchActors } from '../../../src/node/xstate/internals.ts';
+import { releaseRestoredData } from '../../../src/service/gossip/after-restore.ts';
 
 interface Task {
   at: number;
@@ -155,6 +156,7 @@ export class GossipCluster {
     };
     const machine = this.#getMachine(host.stalenessMs);
     const actor: AnyActor = (host.actor = createActor(machine, { input, clock }));
+    if (input.kept) releaseRestoredData(input.kept);
     const send = ({ dest, body }: any) => this.#send(node, dest, JSON.stringify(body));
     watchActors(actor, (started) => started.on('send', send), Boolean);
     actor.on('log', ({ text }: any) => host.logs.push(text));

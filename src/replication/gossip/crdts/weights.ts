@@ -8,8 +8,7 @@ export interface Weights {
   /** All writes that have been replaced, or that lost on arrival. It only grows. */
   replaced: number;
   /**
-   * A lower bound for all entries, including dropped ones. A map's state carries this number, so it
-   * survives a restart.
+   * All entries, including dropped ones. A map's state carries this number, so it survives a restart.
    */
   history: number;
 }
@@ -20,7 +19,7 @@ export const NO_WEIGHTS: Weights = { current: 0, replaced: 0, history: 0 };
 const WRITE_BYTES = 440;
 
 /** `history` counts that memory in two parts, because several writes can share an entry. */
-export const HISTORY_BYTES = { entry: 260, write: 284 };
+export const HISTORY_BYTES = { entry: 320, write: 284 };
 
 /** Each string counts twice, because a read serializes it. */
 export function weighWrite(key: Json, value: Json | undefined): number {

@@ -12,6 +12,12 @@ const LOG_MEMORY_FRACTION = { alone: 2 / 3, inCluster: 1 / 2 };
  */
 const MAX_IGNORED_SHARE = 0.05;
 
+/** A log can grow to this fraction of the limit even if the other services have taken all of it. */
+const SMALL_LOG_FRACTION = 0.01;
+
+/** No change may take the used memory above this multiple of the limit. */
+const MAX_OVERSHOOT = 1.25;
+
 /** The fraction of the limit at which a warning is logged. */
 const WARNING_THRESHOLD = 0.8;
 
@@ -47,28 +53,31 @@ function getOthersBytes(node: NodeInput): number {
   return share > MAX_IGNORED_SHARE ? share * getLogLimit(node) : 0;
 }
 
-/** Returns the memory that counts toward the limit, including the other services' logs. */
-function getUsedBytes(
-  node: NodeInput,
-  { expectedLogBytes = 0, memoryShare = 0 }: LimitUse,
-): number {
-  const othersBytes = getOthersBytes(node);
-  if (othersBytes === 0) return expectedLogBytes;
-  return Math.max(expectedLogBytes, memoryShare * getLogLimit(node) + othersBytes);
+/** Returns the memory that counts toward the limit. Unless the log is small, that includes the others. */
+function getUsedBytes(node: NodeInput, logBytes: number): number {
+  const isSmall = logBytes < SMALL_LOG_FRACTION * getLogLimit(node);
+  return isSmall ? logBytes : logBytes + getOthersBytes(node);
 }
 
 /** Returns the value of `expectedLogBytes` at which the node rejects changes. */
-export function getRemainingLimit(node: NodeInput & LimitUse): number {
-  const { expectedLogBytes } = node;
-  const lostBytes =
-    expectedLogBytes === undefined ? 0 : getUsedBytes(node, node) - expectedLogBytes;
-  return Math.max(0, getLogLimit(node) - lostBytes);
+export function getRemainingLimit(node: NodeInput): number {
+  const limit = getLogLimit(node);
+  return Math.max(SMALL_LOG_FRACTION * limit, limit - getOthersBytes(node));
+}
+
+/** Returns whether the log may grow. The last change can cross the limit, unless it is very large. */
+export function hasRoom(node: NodeInput & LimitUse, growth: number): boolean {
+  const { expectedLogBytes: before = 0 } = node;
+  const [limit, othersBytes] = [getLogLimit(node), getOthersBytes(node)];
+  const after = before + growth;
+  if (after + othersBytes > MAX_OVERSHOOT * limit) return false;
+  return before + othersBytes < limit || after < SMALL_LOG_FRACTION * limit;
 }
 
 /** Logs when a new estimate nears or reaches the limit. */
-export function checkAlerts(node: NodeInput & LimitUse, estimate: LimitUse, keysExpire: boolean) {
+export function checkAlerts(node: NodeInput & LimitUse, logBytes: number, keysExpire: boolean) {
   const { alertedBytes: before = 0, nodeId } = node;
-  const after = getUsedBytes(node, estimate);
+  const after = getUsedBytes(node, logBytes);
   const limit = getLogLimit(node);
   const crosses = (bytes: number) => before < bytes && after >= bytes;
   const emitted: LogEvent[] = [];
@@ -83,8 +92,11 @@ export function checkAlerts(node: NodeInput & LimitUse, estimate: LimitUse, keys
   return { alertedBytes: canFlap ? Math.max(before, after) : after, emitted };
 }
 
-export const formatRejection = (node: NodeInput): string =>
-  `Change rejected because the log has reached ${formatLimit(node)}. ${ADVICE}`;
+export function formatRejection(node: NodeInput & LimitUse): string {
+  const isFull = (node.expectedLogBytes ?? 0) + getOthersBytes(node) >= getLogLimit(node);
+  const reason = isFull ? 'the log has reached' : 'it would take the log far above';
+  return `Change rejected because ${reason} ${formatLimit(node)}. ${ADVICE}`;
+}
 
 function formatLimit(node: NodeInput): string {
   const sharing = getOthersBytes(node) > 0 ? ', which the services of its process share' : '';

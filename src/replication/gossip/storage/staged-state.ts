@@ -1,11 +1,13 @@
 import type { EndpointId, Json } from 'maelstate';
 import { List } from '../../collections/list.ts';
+import { isSingleWrite } from '../crdts/check-state.ts';
 import { covers, type ReplicatedLog, type VersionVector } from '../crdts/replicated-log.ts';
+import { expires } from '../crdts/replicated-values.ts';
 import type { MapStatus, StatePart } from '../protocol/messages.ts';
 import { computeGossipTiming } from '../protocol/timing.ts';
 
 /**
- * The state that a node is receiving. It stages one at a time, because each needs as much memory as
+ * The state that a node is receiving. It stages one at a time, because each can need as much memory as
  * the map. The state stays until the synced log covers its version, or another state replaces it.
  */
 export interface StagedState {
@@ -52,11 +54,21 @@ export function getMapStatus(context: Stager, peer: EndpointId): MapStatus | und
   return { staged: { id: staged.id, count: staged.entries!.length } };
 }
 
+/** Replaces a write that the log already has with a deletion that loses, so that the value is held once. */
+function omitKnownValue(log: ReplicatedLog, entry: Json): Json {
+  if (!isSingleWrite(entry) || !log.reflects?.(entry)) return entry;
+  return { time: 0, by: '', writes: [[entry.writes[0]![0]]] };
+}
+
 /** Returns the staged state with one more part, or `undefined` if the node ignores that part. */
 export function stagePart(context: Stager, src: EndpointId, part: StatePart) {
   const { usesClock, staged, log, now } = context;
   if (!usesClock || isBusy(context, src)) return undefined;
-  const { id, first, total, version, historyBytes, entries } = part;
+  const { id, first, total, version, historyBytes } = part;
+  // A map whose keys expire has room for a second copy, and may forget a key before the merge.
+  const entries = expires(log)
+    ? part.entries
+    : part.entries.map((entry) => omitKnownValue(log, entry));
   const progressedAt = now();
   if (staged?.id === id) {
     if (staged.entries?.length !== first || staged.total !== total) return undefined;

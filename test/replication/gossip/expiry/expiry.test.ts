@@ -91,6 +91,7 @@ it.each([
   const { snapshot, disk } = cluster.hosts[0]!;
   expect([cluster.getStatus(0).logBytes, cluster.getContext(0).log.toJSON()]).toEqual([0, []]);
   expect([snapshot!.includes('secret'), disk]).toEqual([false, []]);
+  cluster.run(3_600_000); // The checks for values to erase end within this time.
   let timerCount = 0;
   cluster.runOn = () => void timerCount++;
   cluster.run(1e9);

@@ -1,25 +1,11 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect, it } from '@jest/globals';
 import { lastWriterWins } from 'maelstate/gossip';
+import { listRetained } from '../../../support/gossip/list-retained.ts';
 import { MapCluster } from '../../../support/gossip/map-cluster.ts';
-
-setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
 
 /** Returns a reference to the value of the key `first` on each node. */
 const track = (cluster: MapCluster, nodes: number[]) =>
   nodes.map((node) => new WeakRef(cluster.getContext(node).log.values.toObject().first));
-
-async function listRetained(references: WeakRef<object>[]) {
-  const list = () => references.map((reference) => reference.deref()).filter(Boolean);
-  for (let attempt = 0; attempt < 10 && list().length > 0; attempt++) {
-    await delay(10 * attempt);
-    collectGarbage();
-  }
-  return list();
-}
 
 it('links do not retain a dropped value that the map had when they started', async () => {
   const cluster = new MapCluster(lastWriterWins(), { nodeCount: 2, memoryLimit: 1e6 });

@@ -39,7 +39,6 @@ it.each([52, 60])(
     write(1, percent, withPrefix('k'));
     cluster.start(2);
     cluster.run(3000);
-    expect([0, 2].map((node) => cluster.getContext(node).log.dropped.size)).toEqual([1, 0]);
     for (let round = 0; round < 6; round++) {
       expect(write(0, 50, busy)).toBe(50);
       expect(getPercent(2)).toBeLessThan(130);
@@ -49,7 +48,7 @@ it.each([52, 60])(
   },
 );
 
-it('a full map that has kept its history gets room again as soon as it deletes values', () => {
+it('a full map with many overwrites gets room again as soon as it deletes values', () => {
   const { cluster, write } = startCluster();
   write(0, 70, withPrefix('k'));
   write(0, 100, busy);
@@ -65,7 +64,7 @@ const inBatches = (count: number) => (index: number) =>
 it('a full map of often refreshed small values gets room on every node after a deletion', () => {
   const { cluster, write } = startCluster();
   write(0, 10, withPrefix('k'));
-  expect(write(0, 200, inBatches(26))).toBeLessThan(200);
+  expect(write(0, 200, inBatches(36))).toBeLessThan(200);
   const largeKeys = Array.from({ length: 10 }, (_, index) => `k${index}`);
   cluster.put(0, {}, largeKeys);
   cluster.run(2000);
