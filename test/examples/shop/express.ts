@@ -8,7 +8,7 @@ const orders = await serve(order, { dataDir: DATA_DIR, path: '/orders' });
 
 const app = express();
 // Mount the service before express.json(), which consumes the request body.
-app.all(/^\/orders/, getRequestListener(orders.fetch));
+app.all(/^\/orders/, getRequestListener(orders.fetch, { overrideGlobalObjects: false }));
 app.use(express.json());
 app.post('/cart/:id/:item', async (request, response) => {
   const { id, item } = request.params;

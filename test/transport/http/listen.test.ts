@@ -27,6 +27,13 @@ async function startServer(options: HttpServerOptions) {
 
 const basic = (password: string) => `Basic ${Buffer.from(`:${password}`).toString('base64')}`;
 
+test("leaves the application's Request and Response unchanged", async () => {
+  const before = [Request, Response];
+  const sendRequest = await startServer({});
+  expect((await sendRequest('/')).text).toBe('GET');
+  expect([Request, Response]).toStrictEqual(before);
+});
+
 test('requires the token on every request except health probes', async () => {
   const sendRequest = await startServer({ token });
   const getStatus = async (path: string, authorization?: string) =>
