@@ -1,7 +1,5 @@
 import { assign, fromPromise, setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 const HOUR = 3_600_000;
 
 /** An order that survives process restarts. Its cart expires after an hour without a checkout. */

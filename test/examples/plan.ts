@@ -1,8 +1,6 @@
 import type { Samples } from 'maelstate/client';
 import { assign, setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** A customer's plan. It must be created explicitly, so a mistyped ID is an error. */
 const plan = setup({
   types: {

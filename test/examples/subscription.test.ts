@@ -8,7 +8,7 @@ const DAY = 24 * 3600 * 1000;
 test('charges the subscription again after 30 days, even across a restart', async () => {
   const charge = fromPromise(async () => {});
   const mocked = subscription.provide({ actors: { charge } });
-  const subscriptions = startActors(mocked, { strictData: true });
+  const subscriptions = startActors(mocked);
   await subscriptions.start('ann');
   await subscriptions.pass(29 * DAY);
   await subscriptions.restart();

@@ -2,8 +2,6 @@ import { assign, fromPromise, setup } from 'xstate';
 
 const DAY = 24 * 3600 * 1000;
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** A monthly subscription. A failed charge is retried with exponential backoff. */
 export default setup({
   types: {

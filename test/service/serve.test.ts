@@ -229,17 +229,6 @@ test('serve() rejects a machine that has a protocol, and leaves the data directo
 });
 
 test.each([
-  ['a service without a port', cart, {}, 1],
-  ['a group without a port', { cart, locks }, {}, 1],
-  ['a service with a port', cart, { port: 0 }, 0],
-])('serve() warns only if the token protects nothing: %s', async (_, source, options, count) => {
-  const logged: string[] = [];
-  const log = (text: string) => void logged.push(text);
-  await (await serve(source as typeof cart, { ...options, token: 'a'.repeat(32), log })).close();
-  expect(logged.filter((text) => text.includes('token option'))).toHaveLength(count);
-});
-
-test.each([
   ['one machine', cart],
   ['a group', { cart }],
 ])('a message goes to stderr if the log function of %s rejects', async (_, source) => {
@@ -251,21 +240,6 @@ test.each([
   } finally {
     write.mockRestore();
   }
-});
-
-test.each([
-  ['one machine', cart],
-  ['a group', { cart }],
-])('the warning about memory for %s names postgres only if it is undefined', async (_, source) => {
-  const getWarning = async (options: object) => {
-    const logged: string[] = [];
-    await (
-      await serve(source as typeof cart, { ...options, log: (text) => logged.push(text) })
-    ).close();
-    return logged.find((text) => text.includes('in memory only'));
-  };
-  expect(await getWarning({ postgres: undefined })).toContain('The postgres option is undefined');
-  expect(await getWarning({})).not.toContain('postgres');
 });
 
 test('calls that come after close(), or that it interrupts, fail immediately with error 11', async () => {

@@ -5,12 +5,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { request, Type } from 'maelstate';
 import { defineService, VersionedMap } from 'maelstate/raft';
 import { serve } from 'maelstate/service';
-import pg from 'pg';
-import { assign, createMachine, setup } from 'xstate';
 import { z } from 'zod';
-import { describeOnPostgres } from '../support/postgres/describe-on-postgres.ts';
-import { usePostgres } from '../support/postgres/postgres-fixture.ts';
-import { waitUntil } from '../support/wait-until.ts';
 
 /** Starts a service on the test's data directory, after closing the previous one. */
 type Deploy = (source: object, options?: object) => Promise<any>;
@@ -31,13 +26,6 @@ const getOutcome = (run: () => unknown) =>
     () => 'ok',
     (error) => error.message,
   );
-
-const tally = createMachine({
-  id: 'tally',
-  context: { count: 0 },
-  on: { add: { actions: assign({ count: ({ context }) => context.count + 1 }) } },
-});
-const getCount = async (service: any) => (await service.get('a')).context.count;
 
 /** Defines a service whose `put` converts a time and appends it, and whose `get` counts the valid times. */
 function defineTimes(
@@ -69,11 +57,6 @@ async function tryDefinition(deploy: Deploy, define: () => object) {
   return [outcome, (await service.get()).count];
 }
 
-async function tryModule(deploy: Deploy, source: object) {
-  await (await deploy(tally)).send('a', { type: 'add' });
-  return [await getOutcome(() => deploy(source)), await getCount(await deploy(tally))];
-}
-
 const refusals: Refusal[] = [
   {
     trigger: 'a gap in previous',
@@ -93,19 +76,6 @@ const refusals: Refusal[] = [
       ),
     off: ['ok', 1],
     on: [refused('VersionedMap at state.shop.items'), 1],
-  },
-  {
-    trigger: 'a migrate function',
-    run: (option, deploy) => tryModule(deploy, { ...option, default: tally, migrate: () => ({}) }),
-    off: ['ok', 1],
-    on: [refused('Export steps'), 1],
-    isSilent: true,
-  },
-  {
-    trigger: 'a malformed export',
-    run: (option, deploy) => tryModule(deploy, { ...option, default: tally, redact: 'card' }),
-    off: ['ok', 1],
-    on: [refused('is not an array'), 1],
   },
   {
     trigger: 'a schema that outputs a Date',
@@ -147,37 +117,6 @@ const refusals: Refusal[] = [
     off: [200, expect.stringContaining('secret')],
     on: [403, expect.stringContaining('secret')],
   },
-  {
-    trigger: 'a test request',
-    async run(option, deploy) {
-      const service = await deploy({ ...option, default: tally });
-      const body = JSON.stringify({ id: 'a', hasJournal: true });
-      const response = await service.fetch(
-        new Request('http://localhost/start', { method: 'POST', body }),
-      );
-      const restarted = await deploy(tally);
-      return [(await response.json()).code, await getOutcome(() => restarted.get('a'))];
-    },
-    off: [undefined, 'ok'],
-    on: [10, refused('not found')],
-  },
-  ...[NaN, undefined].map((delay): Refusal => ({
-    trigger: `a delay of ${delay}`,
-    async run(option, deploy) {
-      const bill = setup({ delays: { wait: () => delay as number } }).createMachine({
-        id: 'bill',
-        initial: 'idle',
-        states: { idle: { on: { go: 'waiting' } }, waiting: { after: { wait: 'due' } }, due: {} },
-      });
-      const service = await deploy({ ...option, default: bill });
-      await service.start('a');
-      const outcome = await getOutcome(() => service.send('a', { type: 'go' }));
-      if (outcome === 'ok') await service.waitFor('a', 'due');
-      return [outcome, (await (await deploy(bill)).get('a')).value];
-    },
-    off: ['ok', 'due'],
-    on: [refused('The delay of'), 'idle'],
-  })),
 ];
 
 describe.each(refusals)('with $trigger', ({ run, off, on, isSilent }) => {
@@ -203,30 +142,4 @@ describe.each(refusals)('with $trigger', ({ run, off, on, isSilent }) => {
   test('strictData refuses, and nothing acknowledged is lost', async () => {
     expect(await run({ strictData: true }, createDeploy())).toEqual(on);
   });
-});
-
-describeOnPostgres("with an open transaction on a pool's only connection", () => {
-  const postgres = usePostgres();
-
-  test.each([
-    { strictData: false, outcome: /^ok$/ },
-    { strictData: true, outcome: /^(?!ok$)/ },
-  ])(
-    'an event is acknowledged and lost only without the option (strictData: $strictData)',
-    async ({ strictData, outcome }) => {
-      const pool = new pg.Pool({ connectionString: postgres.server.getUrl(), max: 1 });
-      postgres.onCleanup(() => pool.end());
-      const service = await postgres.start(
-        { strictData, default: tally },
-        { postgres: pool, totalTimeoutMs: 2000 },
-      );
-      await service.send('a', { type: 'add' });
-      await pool.query('BEGIN');
-      expect(await getOutcome(() => service.send('a', { type: 'add' }))).toMatch(outcome);
-      await waitUntil(() => postgres.logs.some((line) => line.includes('open transaction')));
-      await pool.query('ROLLBACK');
-      await service.close();
-      expect(await getCount(await postgres.start(tally))).toBe(1);
-    },
-  );
 });

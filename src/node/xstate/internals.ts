@@ -84,6 +84,10 @@ export const ROUTE_EVENT_TYPE = 'xstate.route';
 
 const promiseLogicCache = new WeakMap<AnyActorLogic, boolean>();
 
+/** Returns whether logic is an unchanged result of `fromCallback`, whose `config` is the callback. */
+export const isCallbackLogic = ({ start, transition }: AnyActorLogic): boolean =>
+  String(start).includes('sendBack:') && String(transition).includes('.receivers');
+
 /**
  * Returns whether logic was created by `fromPromise`. XState doesn't tag such logic, so this tests
  * how it responds to a resolve event.

@@ -7,6 +7,9 @@ import { listen } from '../../../src/transport/http/listen.ts';
 import { createCommandLine } from '../../support/processes/command-line.ts';
 import { callerOf, compactLog, runOrderScenario, serveWarehouse } from '../order-scenario.ts';
 import { KeyRecorder } from './key-recorder.ts';
+import { allowTestRequests } from '../../support/actors/allow-test-requests.ts';
+
+allowTestRequests();
 
 const { folder } = createCommandLine();
 const disk = new KeyRecorder();

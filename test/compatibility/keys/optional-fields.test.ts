@@ -8,6 +8,9 @@ import { createCommandLine } from '../../support/processes/command-line.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { callerOf } from '../order-scenario.ts';
 import { KeyRecorder } from './key-recorder.ts';
+import { allowTestRequests } from '../../support/actors/allow-test-requests.ts';
+
+allowTestRequests();
 
 // These fields appear only for services and machines that use particular features.
 
@@ -49,7 +52,7 @@ async function recordServiceMigration(keys: KeyRecorder): Promise<void> {
   keys.recordLog(dataDir);
 }
 
-/** Stores an actor that has a migration step, and a test actor that fails under `strictErrors`. */
+/** Stores an actor that has a migration step, and a test actor whose action throws. */
 async function recordActorOptions(keys: KeyRecorder): Promise<void> {
   const dataDir = join(folder, 'actors');
   const fail = () => {
@@ -57,10 +60,7 @@ async function recordActorOptions(keys: KeyRecorder): Promise<void> {
   };
   const machine = createMachine({ id: 'job', version: '2', on: { run: { actions: fail } } });
   const migrate = { 2: ({ context }: { context: object }) => ({ context }) };
-  const jobs = await serve(
-    { default: machine, migrate, strictErrors: true },
-    { dataDir, ...quiet },
-  );
+  const jobs = await serve({ default: machine, migrate }, { dataDir, ...quiet });
   const call = callerOf(jobs);
   await call('POST', '/start', { id: 'job1', hasJournal: true });
   await call('POST', '/job/job1', { type: 'run' });

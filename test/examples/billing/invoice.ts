@@ -1,7 +1,5 @@
 import { assign, setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** An invoice. `issued` counts the `issue` events, so a duplicate event would be visible. */
 export default setup({
   types: {

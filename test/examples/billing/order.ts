@@ -2,8 +2,6 @@ import { connect } from 'maelstate/client';
 import { assign, fromPromise, setup } from 'xstate';
 import type invoice from './invoice.ts';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** An order that issues an invoice in another service and waits until the invoice is paid. */
 export default setup({
   types: { context: {} as { receipt: string }, events: {} as { type: 'checkout' } },

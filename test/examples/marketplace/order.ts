@@ -3,8 +3,6 @@ import { type AnyActorRef, assign, sendTo, setup } from 'xstate';
 import type shipment from './shipment.ts';
 import type warehouse from './warehouse.ts';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** An order that reserves an item at its city's warehouse and then requests a shipment. */
 export default setup({
   types: {

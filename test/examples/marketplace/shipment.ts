@@ -1,8 +1,6 @@
 import type { Undelivered } from 'maelstate/client';
 import { type AnyActorRef, assign, sendTo, setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** A shipment has the same ID as its order. It collects the item and reports the outcome to the order. */
 export default setup({
   types: {

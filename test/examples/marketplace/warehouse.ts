@@ -2,7 +2,6 @@ import { type AnyActorRef, assign, sendTo, setup } from 'xstate';
 
 /** Events can't create a warehouse. Create it with `PUT` or `client.start()`, and pass its stock. */
 export const createOn = 'PUT';
-export const strictData = true; // Reject mistakes that could lose or expose data.
 
 /** A warehouse reserves an item for each order until a shipment collects the item. */
 export default setup({

@@ -1,7 +1,5 @@
 import { fromPromise, setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** Every order fails, because the input of `sendReceipt` reads a property that doesn't exist. */
 export default setup({
   types: {

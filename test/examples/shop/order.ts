@@ -1,7 +1,5 @@
 import { assign, setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** A plain XState machine. It needs no changes to run as a durable actor. */
 export default setup({
   types: {

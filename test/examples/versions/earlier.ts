@@ -1,7 +1,5 @@
 import { setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** The version of the order machine that is currently deployed. */
 export default setup({
   types: { events: {} as { type: 'checkout' } },

@@ -1,8 +1,6 @@
 import type { MigrationSteps } from 'maelstate/client';
 import { setup } from 'xstate';
 
-export const strictData = true; // Reject mistakes that could lose or expose data.
-
 /** The next version. It renames the `paying` state to `charging` and adds the `send` event. */
 export default setup({
   types: { events: {} as { type: 'checkout' } | { type: 'send' } },

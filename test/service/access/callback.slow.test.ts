@@ -3,6 +3,9 @@ import { type Authorize, type AuthorizeRequest, serve } from 'maelstate/service'
 import locks from '../../../machines/locks/locks.ts';
 import { pack } from '../../../src/service/actors/serialization.ts';
 import { createCaller, type HttpCall, ledger, order, post } from './shop.ts';
+import { allowTestRequests } from '../../support/actors/allow-test-requests.ts';
+
+allowTestRequests();
 
 const options = { path: '/api', log: () => {}, totalTimeoutMs: 30_000 };
 const shop = await serve({ order, ledger, locks }, options);

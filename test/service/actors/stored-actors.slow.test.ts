@@ -6,6 +6,9 @@ import { eventually } from '../../support/wait-until.ts';
 import { encodeBatch } from '../../../src/node/storage/format.ts';
 import { ServiceProcess } from '../../support/nats/service-process.ts';
 import { buildOnce } from '../../support/nodes/build-once.ts';
+import { allowTestRequests } from '../../support/actors/allow-test-requests.ts';
+
+allowTestRequests();
 
 const machine = buildOnce(join(import.meta.dirname, '../../support/actors/stored-order.ts'));
 /**

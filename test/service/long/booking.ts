@@ -5,8 +5,6 @@ import { assign, createMachine, fromPromise } from 'xstate';
 const version = process.env['VERSION'] ?? '1';
 const isFixed = version === '2';
 
-export const strictErrors = true;
-
 export const migrate: Migrate | undefined = isFixed
   ? ({ children }) => ({
       children: children!.map((child) => ({ ...child, input: child.input * 100 })),

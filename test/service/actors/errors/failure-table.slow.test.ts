@@ -18,10 +18,10 @@ function run(script: string, options: object) {
 }
 
 function testErrors(getStorage: () => object): void {
-  test.each([false, true])(
-    'every bug in user code is reported on every trigger (strictErrors: %p)',
-    async (strictErrors) => {
-      const { stdout } = await run('failure-table.ts', { ...getStorage(), strictErrors });
+  test(
+    'every bug in user code is reported on every trigger',
+    async () => {
+      const { stdout } = await run('failure-table.ts', getStorage());
       const { expected, observed, leaks } = JSON.parse(stdout);
       expect(observed).toEqual(expected);
       expect(leaks).toEqual([]);

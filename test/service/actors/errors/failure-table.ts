@@ -18,11 +18,10 @@ import {
 } from 'xstate';
 import { waitUntil } from '../../../support/wait-until.ts';
 
-const { strictErrors, ...storage } = JSON.parse(process.argv[2]!);
+const storage = JSON.parse(process.argv[2]!);
 
 /** With `log`, the actor also accepts further events. `error` and `waiting` are statuses in a list. */
 type Outcome = 'caller' | 'dead letter' | 'error' | 'waiting' | 'log';
-const dropped: Outcome = strictErrors ? 'error' : 'log';
 
 const PASSWORD = 'made-up-password';
 
@@ -104,15 +103,15 @@ const triggers: Record<string, [Outcome, Outcome, (target: string) => object]> =
   ],
   rejection: [
     'error',
-    dropped,
+    'error',
     (onError) =>
       invoke(
         fromPromise(() => Promise.reject(1)),
         { onError },
       ),
   ],
-  callback: ['error', dropped, (go) => ({ ...invoke(sendsGo), on: { go } })],
-  completion: ['error', dropped, (onDone) => invoke(completes, { onDone })],
+  callback: ['error', 'error', (go) => ({ ...invoke(sendsGo), on: { go } })],
+  completion: ['error', 'error', (onDone) => invoke(completes, { onDone })],
   undelivered: [
     'log',
     'log',
@@ -134,7 +133,7 @@ const triggers: Record<string, [Outcome, Outcome, (target: string) => object]> =
 };
 
 const cells = Object.entries(triggers).flatMap(([trigger, [step, unstorable, createState]]) => {
-  const outcomes = { step, unstorable, action: dropped, invocation: 'error', background: 'log' };
+  const outcomes = { step, unstorable, action: 'error', invocation: 'error', background: 'log' };
   return Object.entries(bugs).flatMap(([kind, states]) =>
     Object.entries(states).map(([place, bug]) => ({
       id: `${trigger}, ${kind}, ${place}`,
@@ -170,7 +169,7 @@ function deploy(version: string): Promise<any> {
     states: { choosing: { always }, rest: { id: 'rest' }, ...states },
   } as never);
   const options = { ...storage, log: (text: string) => logs.push(text), totalTimeoutMs: 60_000 };
-  return serve({ table: { default: machine, strictErrors, migrate }, relay } as never, options);
+  return serve({ table: { default: machine, migrate }, relay } as never, options);
 }
 
 const first = await deploy('1');

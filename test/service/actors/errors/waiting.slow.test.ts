@@ -7,66 +7,63 @@ class Decimal {
   digits = [9];
 }
 
-describe.each([false, true])(
-  'an actor whose timer step cannot be stored (strictErrors: %p)',
-  (strictErrors) => {
-    /** The timer expires while an action is running. */
-    async function freeze() {
-      const world = { price: new Decimal() as unknown, mails: 0, bills: 0 };
-      const mail = () => new Promise((resolve) => setTimeout(resolve, 2000, world.mails++));
-      const machine = createMachine({
-        context: {},
-        initial: 'trial',
-        states: {
-          trial: { entry: mail, after: { 1000: 'billing' } },
-          billing: { entry: [assign({ price: () => world.price }), () => world.bills++] },
-        },
+describe('an actor whose timer step cannot be stored', () => {
+  /** The timer expires while an action is running. */
+  async function freeze() {
+    const world = { price: new Decimal() as unknown, mails: 0, bills: 0 };
+    const mail = () => new Promise((resolve) => setTimeout(resolve, 2000, world.mails++));
+    const machine = createMachine({
+      context: {},
+      initial: 'trial',
+      states: {
+        trial: { entry: mail, after: { 1000: 'billing' } },
+        billing: { entry: [assign({ price: () => world.price }), () => world.bills++] },
+      },
+    });
+    const actors = startActors(machine);
+    await actors.start('a');
+    await actors.pass(3000);
+    return { actors, world };
+  }
+
+  test('waits without repeating an action, and resumes in a corrected process', async () => {
+    const { actors, world } = await freeze();
+    for (let count = 0; count < 3; count++) {
+      expect(await actors.get('a')).toMatchObject({
+        status: 'waiting',
+        waits: expect.stringContaining('Decimal'),
       });
-      const actors = startActors(machine, { strictErrors });
-      await actors.start('a');
       await actors.pass(3000);
-      return { actors, world };
     }
+    world.price = 9;
+    await actors.restart();
+    await actors.pass(1000);
+    expect(world).toMatchObject({ mails: 1, bills: 1 });
+    expect(await actors.get('a')).toMatchObject({ status: 'active', value: 'billing' });
+  });
 
-    test('waits without repeating an action, and resumes in a corrected process', async () => {
-      const { actors, world } = await freeze();
-      for (let count = 0; count < 3; count++) {
-        expect(await actors.get('a')).toMatchObject({
-          status: 'waiting',
-          waits: expect.stringContaining('Decimal'),
-        });
-        await actors.pass(3000);
-      }
-      world.price = 9;
-      await actors.restart();
-      await actors.pass(1000);
-      expect(world).toMatchObject({ mails: 1, bills: 1 });
-      expect(await actors.get('a')).toMatchObject({ status: 'active', value: 'billing' });
-    });
+  test('is not written by reads after a restart', async () => {
+    const { actors } = await freeze();
+    await actors.restart();
+    await actors.pass(100_000);
+    const before = await actors.get('a');
+    await actors.pass(100_000);
+    expect(await actors.get('a')).toEqual(before);
+  });
 
-    test('is not written by reads after a restart', async () => {
-      const { actors } = await freeze();
-      await actors.restart();
-      await actors.pass(100_000);
-      const before = await actors.get('a');
-      await actors.pass(100_000);
-      expect(await actors.get('a')).toEqual(before);
-    });
+  test('is stopped by end() if it can run again', async () => {
+    const { actors, world } = await freeze();
+    world.price = 9;
+    await actors.end('a');
+    expect(await actors.get('a')).toMatchObject({ status: 'stopped' });
+  });
 
-    test('is stopped by end() if it can run again', async () => {
-      const { actors, world } = await freeze();
-      world.price = 9;
-      await actors.end('a');
-      expect(await actors.get('a')).toMatchObject({ status: 'stopped' });
-    });
-
-    test('is deleted by end() if it cannot run', async () => {
-      const { actors } = await freeze();
-      expect(await actors.end('a')).toMatchObject({ isGone: true });
-      expect(actors.logs.at(-1)).toMatch(/^a: .*while stopping: .*Decimal/);
-    });
-  },
-);
+  test('is deleted by end() if it cannot run', async () => {
+    const { actors } = await freeze();
+    expect(await actors.end('a')).toMatchObject({ isGone: true });
+    expect(actors.logs.at(-1)).toMatch(/^a: .*while stopping: .*Decimal/);
+  });
+});
 
 test('an actor whose migrate hook throws waits with a masked and bounded reason', async () => {
   const actors = startActors(createMachine({ version: '1' }));

@@ -1,5 +1,4 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
 import { and, assign, createMachine, enqueueActions, fromPromise, raise, sendTo } from 'xstate';
 import { draw, seeded } from '../../../../src/node/api/random.ts';
@@ -168,21 +167,4 @@ test('an entry of an earlier release is replayed at its time, with real randomne
     const { entries } = describeHistory(fixture.machine, records, 10);
     expect([entries[0]?.transitions[0]?.targets, drawn.size]).toEqual([['b'], size]);
   }
-});
-
-test('a real service warns about each request that seeds randomness', async () => {
-  const logs: string[] = [];
-  const service = await serve(createMachine({ id: 'order' }), { log: (text) => logs.push(text) });
-  const countWarnings = async (type: string, fields: object) => {
-    const body = JSON.stringify(fields);
-    await service.fetch(new Request(`http://localhost/${type}`, { method: 'POST', body }));
-    return logs.splice(0).filter((text) => text.includes('unsafe in production')).length;
-  };
-  const counts = [
-    await countWarnings('start', { id: 'a' }),
-    await countWarnings('start', { id: 'b', hasJournal: true }),
-    await countWarnings('audit', { id: 'b' }),
-  ];
-  await service.close();
-  expect(counts).toEqual([0, 1, 1]);
 });

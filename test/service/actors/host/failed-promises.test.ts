@@ -27,7 +27,7 @@ const outcomes: [string, () => Promise<unknown>, string][] = [
 
 test.each(outcomes)(
   'a promise that %s takes onError or fails the actor, with the reason',
-  async (_, run, reason) => {
+  async (outcome, run, reason) => {
     const src = fromPromise(run);
     const storeOutput = assign({ found: ({ event }) => (event as { output?: unknown }).output });
     const storeError = assign({ found: ({ event }) => (event as { error?: unknown }).error });
@@ -51,7 +51,11 @@ test.each(outcomes)(
     await fixture.start('42');
     await flushPromises();
     const found = expect.stringContaining(reason);
-    expect(fixture.view('42')).toMatchObject({ value: 'failed', context: { found } });
+    expect(fixture.view('42')).toMatchObject(
+      outcome.startsWith('rejects')
+        ? { value: 'failed', context: { found } }
+        : { value: 'asking', error: found },
+    );
 
     const unhandled = new ActorHostFixture(
       createMachine({ invoke: { src, onDone: { actions: storeOutput } } }),
@@ -94,7 +98,7 @@ test('invoking an actor without an implementation fails with the name of that ac
 test('the error of a machine that needs an input explains how to provide the input', async () => {
   const context = ({ input }: { input: unknown }) => ({ to: (input as { to: string }).to });
   const fixture = new ActorHostFixture(createMachine({ context, on: { go: {} } }));
-  await expect(fixture.send('42', { type: 'go' })).rejects.toThrow(
+  await expect(fixture.start('42')).rejects.toThrow(
     'the machine reads its input, but none was provided; pass an input with PUT',
   );
 });

@@ -5,7 +5,7 @@ import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-h
 const MESSAGES = [0, 1, 2, 3, 4, 5];
 
 /** Starts an actor that sends each message with a promise, one at a time. */
-async function startMailing({ hasIds = true, strictErrors = false, isChild = false } = {}) {
+async function startMailing({ hasIds = true, isChild = false } = {}) {
   const calls: unknown[] = [];
   const pending: ((response: unknown) => void)[] = [];
   const mail = fromPromise(({ input }) => {
@@ -20,7 +20,6 @@ async function startMailing({ hasIds = true, strictErrors = false, isChild = fal
   });
   const parent = setup({ actors: { machine } }).createMachine({ invoke: { src: 'machine' } });
   const fixture = new ActorHostFixture(isChild ? parent : machine, {
-    strictErrors,
     limits: { mail: { concurrency: 1 } },
   });
   await fixture.start('1');
@@ -44,7 +43,6 @@ const makesAssignThrow = () => undefined;
 
 test.each([
   ['an assign throws', makesAssignThrow, {}],
-  ['an assign throws with strictErrors', makesAssignThrow, { strictErrors: true }],
   ['an assign throws and the calls have no IDs', makesAssignThrow, { hasIds: false }],
   ['an assign of a child machine throws', makesAssignThrow, { isChild: true }],
   ['a call rejects', rejection, {}],

@@ -5,6 +5,9 @@ import {
   serializeActorState,
 } from '../../../../src/service/actors/system/persisted-actor.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
+import { allowTestRequests } from '../../../support/actors/allow-test-requests.ts';
+
+allowTestRequests();
 
 /** Every `pay` event starts a promise, a callback, and a child machine with an action and a promise. */
 function createWallet() {

@@ -33,7 +33,7 @@ test.each([
   { type: 'start' as const, id: '1', input: ['a', 'b'] },
   { type: 'send' as const, id: '1', event: { type: 'load', jobs: ['a', 'b'] } },
 ])('a $type command keeps its payload through a failed commit', async (command) => {
-  const fixture = new ActorHostFixture(batch);
+  const fixture = new ActorHostFixture(batch, { createOn: 'event' });
   fixture.writeError = unavailable;
   await expect(fixture.host.serve(command)).rejects.toBe(unavailable);
   fixture.writeError = undefined;

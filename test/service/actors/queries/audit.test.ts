@@ -2,6 +2,9 @@ import nodeCrypto from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { assign, createMachine } from 'xstate';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
+import { allowTestRequests } from '../../../support/actors/allow-test-requests.ts';
+
+allowTestRequests();
 
 /** Audits an actor that stored the result of `generate` twice, one second apart. */
 async function auditActor(generate: () => unknown) {

@@ -62,12 +62,8 @@ test('a timer of an invoked machine keeps its due time when an upgrade changes i
   expect(fixture.disk.get('a')?.text).toContain('"off"');
 });
 
-test.each([
-  [NaN, [expect.stringMatching(/^a: The delay of ".*short.*" is NaN/)]],
-  [undefined, [expect.stringMatching(/^a: The delay of ".*short.*" is not a number/)]],
-  [-1, []],
-])('a delay of %s fires immediately, with a warning unless it is a number', async (delay, logs) => {
-  const machine = setup({ delays: { short: () => delay as number } }).createMachine({
+test('a negative delay fires immediately', async () => {
+  const machine = setup({ delays: { short: () => -1 } }).createMachine({
     initial: 'on',
     states: { on: { after: { short: 'off' } }, off: {} },
   });
@@ -75,7 +71,6 @@ test.each([
   await fixture.start('a');
   await fixture.pass(0);
   expect(getState(fixture)).toBe('off');
-  expect(fixture.logs).toEqual(logs);
 });
 
 test('a delayed event for a finished child is discarded at its due time', async () => {

@@ -133,10 +133,7 @@ const listPaths = (value: StateValue = {}): string[] =>
       ]);
 
 /** Builds the machine module of a case as it is after some edits, with the `renamed` entries of all of them. */
-export function buildModule(
-  { machine, strictErrors, omitsFinalStates }: Case,
-  options: BuildOptions,
-) {
+export function buildModule({ machine, omitsFinalStates }: Case, options: BuildOptions) {
   const { edits, services } = options;
   const renamed: Record<string, string> = {};
   /** The states of this version, as `MACHINE PATH`. */
@@ -268,5 +265,5 @@ export function buildModule(
     return createMachine({ ...config, id, context }, { actions, actors });
   }
 
-  return { default: buildMachine(machine, ''), renamed, strictErrors };
+  return { default: buildMachine(machine, ''), renamed };
 }

@@ -71,7 +71,6 @@ export type Step = (
 export interface Case {
   machine: MachineSpec;
   steps: Step[];
-  strictErrors: boolean;
   /** Whether `renamed` lacks the entries for final states. Unless `plan` objects, the actor must still work. */
   omitsFinalStates: boolean;
 }
@@ -204,7 +203,6 @@ export function generateCase(seed: number): Case {
   return {
     machine,
     steps: repeat(10, 22, generateStep),
-    strictErrors: chance(0.5),
     omitsFinalStates: chance(0.2),
   };
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
 import { raise, setup } from 'xstate';
 
-describe.each([NaN, undefined])('with strictData and a delay of %s', (delay) => {
+describe.each([NaN, undefined])('with a delay of %s', (delay) => {
   const { createMachine } = setup({ delays: { wait: () => delay as number } });
   const createBill = (waiting: object, initial = 'open') =>
     createMachine({
@@ -47,14 +47,14 @@ describe.each([NaN, undefined])('with strictData and a delay of %s', (delay) => 
       { status: 'active', value: 'waiting' },
     ],
   ])('an actor %s', async (_, waiting, expected) => {
-    const bills = startActors(createBill(waiting), { strictData: true });
+    const bills = startActors(createBill(waiting));
     await bills.start('a');
     await bills.pass(100);
     expect(await bills.get('a')).toMatchObject(expected);
   });
 
   test('an actor is not created if its initial state has the timer', async () => {
-    const bills = startActors(createBill(timer, 'waiting'), { strictData: true });
+    const bills = startActors(createBill(timer, 'waiting'));
     await expect(bills.start('a')).rejects.toThrow('The delay of');
     await expect(bills.get('a')).rejects.toMatchObject({ code: 20 });
   });

@@ -6,18 +6,18 @@ import {
   assign,
   createActor,
   createMachine,
-  enqueueActions,
   forwardTo,
   fromCallback,
   fromPromise,
   sendTo,
   spawnChild,
 } from 'xstate';
-import { historyToTest } from '../../../../src/service/actors/history/to-test.ts';
 import declinedPayment from '../../../examples/declined-payment.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
+import { allowTestRequests } from '../../../support/actors/allow-test-requests.ts';
 
-const strict = { strictErrors: true };
+allowTestRequests();
+
 const decline = { type: 'decline' };
 const fail = () => {
   throw new Error('declined');
@@ -42,8 +42,8 @@ const createParent = (src: AnyStateMachine, handlesError = true): AnyStateMachin
     },
   });
 
-async function run(machine: AnyStateMachine, module: object = strict) {
-  const fixture = new ActorHostFixture(machine, module);
+async function run(machine: AnyStateMachine) {
+  const fixture = new ActorHostFixture(machine);
   await fixture.send('a', decline);
   return fixture;
 }
@@ -51,7 +51,6 @@ async function run(machine: AnyStateMachine, module: object = strict) {
 test.each([
   ['one action', fail],
   ['two actions', [fail, () => {}, fail]],
-  ['an enqueued action', enqueueActions(({ enqueue }) => enqueue(fail))],
 ])('the error of %s reaches the same ancestor as in XState', async (_, entry) => {
   for (const handlers of [[true], [false], [false, true], [true, false], [false, false]]) {
     const machine = handlers.reduce(createParent, createPayment({ entry }));
@@ -98,8 +97,7 @@ test.each(['atomic', 'final'])(
 test('an action of a finished child fails the actor, and a throw within the step takes onError', async () => {
   const fixture = await run(createParent(createPayment({ type: 'final', entry: fail })));
   expect(fixture.view('a')).toMatchObject({ value: 'paid', status: 'error' });
-  for (const module of [strict, {}])
-    expect((await run(createParent(declinedPayment), module)).view('a').value).toBe('unpaid');
+  expect((await run(createParent(declinedPayment))).view('a').value).toBe('unpaid');
 });
 
 test('the rejection of an async action is only logged', async () => {
@@ -113,7 +111,7 @@ test('the rejection of an async action is only logged', async () => {
 test.each(['crash', 'shutdown'])(
   'an action that a %s interrupts fails its child machine under the next owner',
   async (kind) => {
-    const fixture = new ActorHostFixture(createParent(createPayment({ entry: fail })), strict);
+    const fixture = new ActorHostFixture(createParent(createPayment({ entry: fail })));
     if (kind === 'crash') fixture.crashAfterNextWrite();
     else fixture.isShuttingDown = true;
     void fixture.send('a', decline);
@@ -128,7 +126,7 @@ test.each(['crash', 'shutdown'])(
 test('an event is rejected without using its key if an overdue timer fails the actor first', async () => {
   const actions = jest.fn().mockImplementationOnce(fail);
   const machine = createMachine({ after: { 5: { actions } }, on: { decline: { actions } } });
-  const fixture = new ActorHostFixture(machine, strict);
+  const fixture = new ActorHostFixture(machine);
   await fixture.start('a');
   fixture.stall(10);
   for (let attempt = 0; attempt < 2; attempt++)
@@ -163,45 +161,74 @@ test.each<[string, object]>([
 });
 
 test.each([
-  ['order.paid', true, true],
-  ['order', true, true],
-  ['orders.paid', true, false],
-  ['orders.paid', false, true],
-])(
-  'whether order.* admits %s with strictErrors = %s is %s for clients and actors',
-  async (type, strictErrors, isAdmitted) => {
-    const { sender, stock } = startActors({
-      sender: createMachine({ entry: sendTo(actorRef('stock', 'a'), { type }) }),
-      stock: { default: createMachine({ on: { 'order.*': { actions: () => {} } } }), strictErrors },
-    });
-    await stock.start('a');
-    await sender.start('a');
-    await sender.pass(1000);
-    const code = await stock.send('a', { type }).then(
-      () => undefined,
-      (error) => error.code,
-    );
-    const { length } = await sender.undelivered({ status: 'refused' });
-    expect([code, length]).toEqual(isAdmitted ? [undefined, 0] : [12, 1]);
-  },
-);
+  ['order.paid', true],
+  ['order', true],
+  ['orders.paid', false],
+])('whether order.* admits %s is %s for clients and actors', async (type, isAdmitted) => {
+  const { sender, stock } = startActors({
+    sender: createMachine({ entry: sendTo(actorRef('stock', 'a'), { type }) }),
+    stock: createMachine({ on: { 'order.*': { actions: () => {} } } }),
+  });
+  await stock.start('a');
+  await sender.start('a');
+  await sender.pass(1000);
+  const code = await stock.send('a', { type }).then(
+    () => undefined,
+    (error) => error.code,
+  );
+  const { length } = await sender.undelivered({ status: 'refused' });
+  expect([code, length]).toEqual(isAdmitted ? [undefined, 0] : [12, 1]);
+});
 
-test('an audit and a generated test reproduce the failure of an action', async () => {
-  const fixture = new ActorHostFixture(createPayment({ entry: fail }), strict);
+test('an audit reproduces the failure of an action', async () => {
+  const fixture = new ActorHostFixture(createPayment({ entry: fail }));
   await fixture.host.serve({ type: 'start', id: 'a', hasJournal: true });
   await fixture.send('a', decline);
   expect(await fixture.host.serve({ type: 'audit', id: 'a' })).toMatchObject({
     replayed: { status: 'error', error: 'declined' },
   });
-  expect(historyToTest(fixture.machine, 'payment', 'a', [], strict)).toContain(
-    'strictErrors: true',
-  );
 });
 
-test('without the option, a promise result that cannot be stored logs a limited number of warnings', async () => {
-  const onDone = { actions: assign(({ event }) => event) };
-  const invoke = { src: fromPromise(async () => new WeakMap()), onDone, onError: 'pending' };
-  const fixture = await run(createPayment({ invoke }), {});
-  for (let count = 0; count < 20; count++) await fixture.send('a', decline);
-  expect(fixture.logs.filter((line) => line.includes('strictErrors'))).toHaveLength(11);
-});
+test.each([
+  ['a job', 'job', false],
+  ['a job that then succeeds', 'once', false],
+  ['an action', 'action', false],
+  ['an action', 'action', true],
+])(
+  'after %s fails the actor (%s), a retry leaves one worker (cleanup: %s)',
+  async (_, cause, hasCleanup) => {
+    const workers = new Set<(event: any) => void>();
+    const src = fromCallback(({ sendBack }) => {
+      workers.add(sendBack);
+      return hasCleanup ? () => workers.delete(sendBack) : undefined;
+    });
+    let isBroken = cause !== 'action';
+    const note = assign(({ context, event }: any) => {
+      if (isBroken && event.number === 1) fail();
+      return { done: [...context.done, event.number] };
+    });
+    const on = {
+      job: { actions: note },
+      decline: { actions: jest.fn().mockImplementationOnce(fail) },
+    };
+    const fixture = new ActorHostFixture(
+      createMachine({ context: { done: [] }, invoke: { src }, on } as never),
+    );
+    const jobs = [1, 2, 3, 4];
+    const offerJob = async () => {
+      for (const sendBack of workers) sendBack({ type: 'job', number: jobs.shift() });
+      await fixture.pass(0);
+    };
+    await fixture.start('a');
+    if (cause === 'action') await fixture.send('a', decline);
+    await offerJob();
+    await offerJob();
+    expect(fixture.view('a').status).toBe('error');
+    isBroken = cause === 'job';
+    await fixture.retry('a');
+    expect(workers.size).toBe(1);
+    while (jobs.length > 0) await offerJob();
+    const done = isBroken ? [2, 3, 4] : [1, 2, 3, 4];
+    expect(fixture.view('a')).toMatchObject({ status: 'active', context: { done } });
+  },
+);
