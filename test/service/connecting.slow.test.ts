@@ -45,9 +45,22 @@ describeOnNats('a node that connects to NATS', () => {
     // Occupy the port with a server that accepts connections but never responds.
     const silent = createServer().listen(Number(new URL(server.url).port), '127.0.0.1');
     cleanups.push(() => silent.close());
-    await node.waitForLog('timeout');
+    await node.waitForLog(
+      'timeout. The server may be unreachable, overloaded, or at its max_connections',
+    );
     expect(node.stderr.match(/Cannot connect to NATS/g)).toHaveLength(2);
     await node.end();
+  });
+
+  test('fails to start if NATS rejects its last subscription', async () => {
+    const config = join(directory, 'limit.conf');
+    writeFileSync(config, 'max_subscriptions: 5');
+    const server = await NatsServer.start('--config', config);
+    cleanups.push(() => server.stop());
+    const node = start(server, 'prod');
+    expect(await node.waitForExit()).toBe(1);
+    expect(node.stderr).toContain('Raise max_subscriptions');
+    expect(node.stderr).not.toContain('is listening');
   });
 
   test('logs once that it is waiting for the other nodes', async () => {

@@ -1,5 +1,8 @@
 import type { PermissionViolationError } from '@nats-io/transport-node';
-import { MAX_MISSED_PINGS, RECONNECT_DELAY_MS } from '../../transport/nats/connect-to-nats.ts';
+import {
+  explainSubscriptionLimit,
+  MAX_MISSED_PINGS,
+} from '../../transport/nats/connect-to-nats.ts';
 import type { TransportOptions } from '../../transport/nats/nats-transport.ts';
 import { getClaimSubject } from '../../transport/nats/node-lock.ts';
 import { waitForServer } from '../../transport/nats/probe-subject.ts';
@@ -10,7 +13,6 @@ export const SUPERVISED_CONNECTION: TransportOptions = {
   isSupervised: true,
   ignoreAuthErrorAbort: true,
   maxPingOut: Infinity,
-  reconnectJitterTLS: RECONNECT_DELAY_MS,
 };
 
 /** The highest limit for missed pings. In that time, a 1 MB message crosses a 0.3 Mbit/s link. */
@@ -24,6 +26,9 @@ export function getDenial(event: ServiceEvent): PermissionViolationError | undef
   const isDenial = event.type === 'error' && event.error.name === 'PermissionViolationError';
   return isDenial ? (event.error as PermissionViolationError) : undefined;
 }
+
+export const getLimitProblem = (event: ServiceEvent): string | undefined =>
+  event.type === 'error' ? explainSubscriptionLimit(event.error) : undefined;
 
 /** Returns the subject on which the node announces itself periodically. */
 const getAnnouncementSubject = ({ id, wire, membership }: ServiceContext) =>
@@ -45,10 +50,11 @@ export function describeOutage({ wire }: ServiceContext, event: ServiceEvent): s
   return event.type === 'ping' ? `${server} does not respond` : server;
 }
 
-/** Resolves after the server has had the chance to deny a vital subject. */
+/** Resolves after the server has had the chance to reject a vital subject or a subscription. */
 export async function testPermissions(context: ServiceContext): Promise<void> {
   const { connection } = context.wire;
-  connection.publish(getAnnouncementSubject(context)); // Nodes ignore an empty message.
+  // Nodes ignore an empty message. A request also makes a new client subscribe to its replies.
+  connection.request(getAnnouncementSubject(context), '', { timeout: 1 }).catch(() => {});
   await waitForServer(connection);
 }
 

@@ -1,6 +1,6 @@
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { connectToNats } from '../../../src/transport/nats/connect-to-nats.ts';
 import { NatsTransport } from '../../../src/transport/nats/nats-transport.ts';
@@ -84,6 +84,37 @@ describeOnNats('NatsTransport', () => {
     ]);
   });
 
+  test('keeps receiving after a listener throws, and logs that once', async () => {
+    const { wire, nats, log, heard } = await connectEndpoint('throws', 'n0');
+    wire.listen('maelstate.throws.bug', (line) => (line as any).body.type);
+    await nats.flush();
+    for (const name of ['bug', 'bug', 'n0']) connection.publish(`maelstate.throws.${name}`, '{}');
+    await waitForDelivery([connection], [nats]);
+    expect(heard).toEqual([{}]);
+    expect(log).toEqual([expect.stringContaining('maelstate.throws.bug: TypeError')]);
+  });
+
+  test('reconnects after the system clock has stepped back', async () => {
+    const { nats, log } = await connectEndpoint('clock', 'n0');
+    const { now } = Date;
+    const clock = jest.spyOn(Date, 'now').mockImplementation(() => now() - 3_600_000);
+    try {
+      await nats.reconnect();
+      await waitUntil(() => log.at(-1)?.startsWith('Reconnected'));
+    } finally {
+      clock.mockRestore();
+    }
+    expect(log).toHaveLength(2);
+  });
+
+  test('sends the messages that follow one above the limit of the send buffer', async () => {
+    const [n0, n1] = await Promise.all([connectEndpoint('h', 'n0'), connectEndpoint('h', 'n1')]);
+    n0.wire.publish('maelstate.h.n2', 'x'.repeat(9 * 2 ** 20));
+    n0.wire.send({ src: 'n0', dest: 'n1', body: { type: 'small' } });
+    await waitForDelivery([n0.nats], [n1.nats]);
+    expect([n1.heard.length, n0.log]).toEqual([1, []]);
+  });
+
   test('reassembles oversized messages from several senders in order', async () => {
     const [n0, n1, n2] = await Promise.all([
       connectEndpoint('d', 'n0'),
@@ -162,8 +193,8 @@ describeOnNats('NatsTransport', () => {
 
   test('recovers when the send buffer overflows while a confirmation is pending', async () => {
     const [n0, n1] = await Promise.all([connectEndpoint('g', 'n0'), connectEndpoint('g', 'n1')]);
-    // The first message requests a confirmation, which doesn't cover the second.
-    for (const mebibytes of [2, 9])
+    // The first message requests a confirmation, which doesn't cover the others.
+    for (const mebibytes of [2, 9, 9])
       n0.wire.publish('maelstate.g.n2', 'x'.repeat(mebibytes * 2 ** 20));
     await n0.wire.connection.flush(); // Follows the first confirmation.
     await n0.wire.connection.flush(); // Follows the second.

@@ -42,7 +42,10 @@ test.each([
     'NATS never stops a node',
     [
       ['ignoreAuthErrorAbort: true,\n', ''],
-      ['return gossip.connect(', 'wire.onFatalError(fail); $&'],
+      [
+        'return gossip.connect(',
+        'wire.connection.closed().then((error) => error && fail(error.message)); $&',
+      ],
     ],
   ],
   ['ready means data', [['.context.sources !== void 0', '.context.sources === null']]],

@@ -16,10 +16,12 @@ const OUTAGE_MINUTES = runs(3, 60);
 const CAUSES: Record<ServerFault, RegExp> = {
   stopped: /Disconnected from NATS \(127\.0\.0\.1:4222\)/,
   'stopped behind a proxy': /Disconnected from NATS \(127\.0\.0\.1:4222\)/,
+  'stopped behind a silent proxy': /Disconnected from NATS \(127\.0\.0\.1:4222\)/,
   hung: /does not respond/,
   'wrong password': /Authorization Violation/,
   'subscriptions denied': /Permissions Violation for Subscription/,
   'publishing denied': /Permissions Violation for Publish/,
+  'subscriptions limited': /maximum subscriptions exceeded/,
 };
 
 const hasKey = async (process: SimulatedProcess, key: string) =>
@@ -74,7 +76,8 @@ describe.each(['open', 'fixed'])('a gossip cluster with %s membership', (members
     },
   );
 
-  test.each(SERVER_FAULTS)(
+  // An attempt to connect that hangs outlasts the wait.
+  test.each(SERVER_FAULTS.filter((fault) => fault !== 'stopped behind a silent proxy'))(
     'hands over its writes if NATS returns during a stop: %s',
     async (fault) => {
       const [first, second] = await startCluster(2);
@@ -139,6 +142,84 @@ describe.each(['open', 'fixed'])('a gossip cluster with %s membership', (members
     await expect(world.join(getOptions('n0'))).rejects.toThrow(message);
   });
 
+  test('fails its first start if NATS rejects any subscription', async () => {
+    const first = await world.join(getOptions('n0'));
+    const needed = world.nats.countSubscriptions(first);
+    await world.scheduler.settle(first.stop());
+    world.nats.fail('subscriptions limited');
+    for (let limit = 1; limit < needed; limit++) {
+      world.nats.maxSubscriptions = limit;
+      await expect(world.join(getOptions('n0'))).rejects.toThrow('Raise max_subscriptions');
+      await world.run(1000);
+    }
+    world.nats.maxSubscriptions = needed;
+    await world.join(getOptions('n0'));
+  });
+
+  test('stays in an outage while NATS rejects one subscription', async () => {
+    const [first] = await startCluster(1);
+    world.nats.maxSubscriptions = world.nats.countSubscriptions(first) - 1;
+    world.nats.fail('subscriptions limited');
+    await world.run(10_000);
+    expect([first.failure, first.grep(/Reconnected/)]).toEqual([undefined, []]);
+  });
+
+  test('reconnects after its clock has stepped back, before or during an outage', async () => {
+    const [first] = await startCluster(1);
+    for (const fault of ['stopped', 'subscriptions limited'] as const) {
+      const stepBack = () => (first.options.skewMs = (first.options.skewMs ?? 0) - 600_000);
+      stepBack();
+      world.nats.fail(fault);
+      await world.run(2000);
+      world.nats.fail('stopped');
+      await world.run(2000);
+      stepBack();
+      world.nats.recover();
+      await world.run(1000);
+      expect(await first.getMetric('nats_disconnected')).toBe(0);
+    }
+  });
+
+  test.each([0, 200, 400])(
+    'finds its peer if it starts %i ms after NATS has returned',
+    async (ms) => {
+      const [first] = await startCluster(1);
+      await first.put({ old: 1 });
+      first.cut();
+      await world.run(2000);
+      world.scheduler.after(400, () => (first.isCut = false));
+      await world.run(ms);
+      const second = world.start(getOptions('n1'));
+      await world.waitUntil(() => second.isReady());
+      expect(await second.readKeys()).toEqual(['old']);
+    },
+  );
+
+  test('finds its peer after both were denied their subscriptions', async () => {
+    const [first] = await startCluster(1);
+    await first.put({ old: 1 });
+    world.nats.fail('subscriptions denied');
+    const second = world.start(getOptions('n1'));
+    await world.run(2700);
+    world.nats.recover();
+    await world.waitUntil(() => second.isReady());
+    expect(await second.readKeys()).toEqual(['old']);
+  });
+
+  test('finds a peer whose attempt to connect hangs when NATS returns', async () => {
+    const [first] = await startCluster(1);
+    await first.put({ old: 1 });
+    first.pause();
+    world.nats.fail('stopped behind a silent proxy');
+    const second = world.start(getOptions('n1'));
+    await world.run(5200);
+    first.resume();
+    await world.run(100);
+    world.nats.recover();
+    await world.waitUntil(() => second.isReady());
+    expect(await second.readKeys()).toEqual(['old']);
+  });
+
   test.each(['stopped', 'stopped behind a proxy', 'hung'] as const)(
     'delays a start until it has the data: %s',
     async (fault) => {
@@ -165,6 +246,19 @@ test('a node stops if another process has taken its fixed ID during an outage', 
     expect.stringContaining('already running'),
     undefined,
   ]);
+});
+
+test("a node isn't replaced by its own messages from a connection that it has left", async () => {
+  const process = await world.join({ serve: { id: 'n0', nodes: IDS } });
+  const claims: [string, Buffer][] = [];
+  world.nats.onPublish = (subject, data) =>
+    subject.endsWith('.claim') && claims.push([subject, data]);
+  world.nats.freeze(process);
+  await world.run(20_000);
+  expect(claims.join()).toContain('replaced by');
+  for (const [subject, data] of claims.splice(0)) world.nats.redeliver(subject, data);
+  await world.run(5000);
+  expect([process.failure, process.grep(/Another process|also running/)]).toEqual([undefined, []]);
 });
 
 test('a process hears its peers if its subscriptions were denied only while it looked for them', async () => {

@@ -52,6 +52,12 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
     expect([await whenReady(first), await whenReady(second)]).toEqual([COMPLETE, COMPLETE]);
   });
 
+  test('logs that it is ready only when it has the data', async () => {
+    const process = start();
+    await world.waitUntil(() => process.grep(/ is ready$/).length);
+    expect(await process.readKeys()).toHaveLength(KEY_COUNT);
+  });
+
   test('catches up through a new hub whose clock is behind', async () => {
     const [first, second] = [start({ skewMs: -1e6 }), start()];
     expect([await whenReady(second), await whenReady(first)]).toEqual([COMPLETE, COMPLETE]);
@@ -111,6 +117,15 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
     const second = start();
     expect([await whenReady(second), await whenReady(first)]).toEqual([GAVE_UP, COMPLETE]);
   });
+});
+
+test('a new process gets a status report that exceeds max_payload', async () => {
+  world = new World(build, { maxPayload: 1024 });
+  const nodes = Array.from({ length: 24 }, (_, index) => `${'replica-'.repeat(5)}${index}`);
+  const source = await world.join({ serve: { id: nodes[0]!, nodes } });
+  for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 1 });
+  expect(JSON.stringify(await source.getStatus()).length).toBeGreaterThan(1024);
+  expect(await whenReady(world.start({ serve: { id: nodes[1]!, nodes } }))).toEqual(COMPLETE);
 });
 
 test('a new process warns if it forgets its only source', async () => {

@@ -13,6 +13,9 @@ const IDS = ['n0', 'n1', 'n2', 'n3', 'n4'];
 /** How long a fault lasts: less than a retry, a few retries, or longer than any timeout. */
 const DURATIONS_MS = [100, 2000, 6000, 32_000];
 
+/** A process that is impaired for less than this must be waited for. The margin is for sampling. */
+const BRIEF_MS = 700;
+
 interface Disk {
   dataDir: string;
   id: string;
@@ -35,7 +38,7 @@ interface Member {
   impairedAt: number;
 }
 
-const hasStarted = ({ process }: Member) => process.grep(/ is ready$/).length > 0;
+const hasStarted = ({ process }: Member) => process.service !== undefined;
 
 const hasLeftUnconfirmed = ({ process }: Member) =>
   process.grep(/No peer has confirmed/).length > 0;
@@ -56,7 +59,7 @@ export class Scenario {
   #isWriting = true;
   /** The last time at which a process was killed or was stopping, for each such process. */
   readonly #departures = new Map<Member, number>();
-  /** The last time at which NATS rejected credentials or denied a permission. */
+  /** The last time at which NATS rejected credentials, a permission, or a subscription. */
   #rejectedAt = -Infinity;
 
   private constructor(build: Build, seed: number) {
@@ -128,6 +131,13 @@ export class Scenario {
       failServer,
       failServer,
       () => [failServer(), stop()],
+      // The only peers are about to reconnect when a process starts or stops.
+      () => [this.#dropConnections(this.#members), this.#join()],
+      withTarget((member) => {
+        this.#dropConnections(this.#members.filter((other) => other !== member));
+        this.#write(member);
+        this.#stop(member);
+      }),
       withTarget((member) => this.#overwrite(member)),
       withTarget(({ process }) =>
         this.#inject(
@@ -178,6 +188,15 @@ export class Scenario {
       this.#observeFaults();
       end();
     });
+  }
+
+  #dropConnections(members: readonly Member[]): void {
+    for (const { process } of members.filter((member) => !member.process.isCut)) {
+      this.#note(`cut ${process.name} briefly`);
+      process.cut();
+      this.#world.scheduler.after(100, () => (process.isCut = false));
+    }
+    this.#observeFaults();
   }
 
   /** Returns the processes that can respond to a request now. */
@@ -253,9 +272,8 @@ export class Scenario {
       process.service.put({ values: { filler: '\u0100'.repeat(length) } }).catch(() => {});
   }
 
-  #write(): void {
+  #write(member = this.#random.pick(this.#listReadable())): void {
     const random = this.#random;
-    const member = random.pick(this.#listReadable());
     if (!member) return;
     const { process, observed } = member;
     const old = `u${this.#nextKey - random.int(1, 30)}`;
@@ -283,7 +301,8 @@ export class Scenario {
   async #pass(ms: number): Promise<void> {
     const hasEnded = ({ process }: Member) => !process.isAlive || process.failure !== undefined;
     for (const end = this.#time + ms; this.#time < end;) {
-      const stepMs = Math.min(end - this.#time, this.#random.int(1, ms > 5000 ? 600 : 120));
+      const isCalm = ms > 5000 && this.#listReadable().length === this.#members.length;
+      const stepMs = Math.min(end - this.#time, this.#random.int(1, isCalm ? 600 : 120));
       await this.#world.scheduler.run(stepMs, () => this.#members.some(hasEnded));
       this.#observeFaults();
       for (const member of this.#members.filter(hasEnded)) await this.#observeEnd(member);
@@ -295,7 +314,7 @@ export class Scenario {
 
   #observeFaults(): void {
     const { nats } = this.#world;
-    if (/password|denied/.test(nats.fault ?? '')) this.#rejectedAt = this.#time;
+    if (/password|denied|limited/.test(nats.fault ?? '')) this.#rejectedAt = this.#time;
     for (const member of this.#members) {
       const { process } = member;
       const isLogged = process
@@ -326,13 +345,12 @@ export class Scenario {
           this.oracle.recordReady(member.observed, isExcused);
   }
 
-  /** Returns whether a process has warned, or its peers were all disconnected while it looked for them. */
-  #mayLackData({ process, elders, startedAt }: Member): boolean {
+  /** Returns whether a process has warned, or its peers all stayed disconnected after it had connected. */
+  #mayLackData({ process, elders, disconnectedAt }: Member): boolean {
     const hasWarned = process.grep(/without having caught up/).length > 0;
-    return (
-      hasWarned ||
-      elders.every((elder) => elder.disconnectedAt >= startedAt || hasLeftUnconfirmed(elder))
-    );
+    const isAbsent = (elder: Member) =>
+      elder.disconnectedAt >= disconnectedAt + BRIEF_MS || !this.#members.includes(elder);
+    return hasWarned || elders.every(isAbsent);
   }
 
   async #observeEnd(member: Member): Promise<void> {
@@ -345,12 +363,18 @@ export class Scenario {
       process.kill();
       return this.#recordEnd(member, true);
     }
-    if (this.#time - stoppingAt > 10_000)
-      this.oracle.report('a stop takes at most 10 s', process.name);
+    // Only the transfer of a backlog over a narrow link can take longer.
+    const isNarrow = this.#settings.bytesPerMs < 1000 || this.steps.has('throttle');
+    if (this.#time - stoppingAt > (isNarrow ? 60_000 : 10_000))
+      this.oracle.report('a stop ends', process.name);
     const hasCompany = [...this.#departures].some(
       ([other, time]) => other !== member && time >= stoppingAt,
     );
-    const hasWitness = this.#listReadable().some(({ impairedAt }) => impairedAt < stoppingAt);
+    const isWell = ({ impairedAt }: Member) => impairedAt < stoppingAt + BRIEF_MS;
+    const peers = this.#listReadable().filter((peer) => peer.startedAt < stoppingAt - 2000);
+    const hasWitness = isWell(member) && peers.some(isWell);
+    if (hasWitness && !member.disk && hasLeftUnconfirmed(member))
+      this.oracle.report('a stop waits for its peers', process.name);
     const hasKill = [...this.#departures].some(
       ([other, time]) => other.stoppingAt === undefined && time >= stoppingAt,
     );
