@@ -1,11 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { afterEach, describe, expect, it, jest } from '@jest/globals';
-import { type AvailableNode, counter, defineReplicated, request, Type } from 'maelstate/gossip';
+import { afterEach, describe, expect, it } from '@jest/globals';
+import { type AvailableNode, counter, counterMap, defineReplicated } from 'maelstate/gossip';
+import { Json, lastWriterWins, request, RpcError, Type } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import flags from '../../../machines/flags/flags.ts';
 import locks from '../../../machines/locks/locks.ts';
 import { ProgressTracker } from '../../../src/service/gossip/progress-tracker.ts';
-import { WatcherPace } from '../../../src/service/gossip/watcher-pace.ts';
+import { computeDebt } from '../../../src/service/gossip/watch/read-queue.ts';
+import { waitUntil } from '../../support/wait-until.ts';
 
 const quiet = { log: () => {} };
 const opened: { close(): Promise<void> }[] = [];
@@ -74,6 +76,86 @@ describe('watch', () => {
   });
 });
 
+describe.each([
+  ['lastWriterWins', lastWriterWins<number>()],
+  ['counterMap', counterMap({ ttlMs: 1e9 })],
+])('the watchers of %s', (_, value) => {
+  /** `get` fails for the count 13, and `count` takes a millisecond. */
+  async function startMap() {
+    const reads: string[] = [];
+    const key = Type.String();
+    const definition = defineReplicated({
+      requests: {
+        put: request({ key, n: Type.Number() }),
+        get: request({ key }, { n: Json }),
+        count: request({}, { n: Json }),
+      },
+      isRead: ({ type }) => type !== 'put',
+      value: value as ReturnType<typeof lastWriterWins<number>>,
+      answer: {
+        put: (_map, put) => ({ change: { [put.key]: put.n }, reply: {} }),
+        get(map, get) {
+          reads.push(get.key);
+          if (map[get.key] === 13) throw new RpcError('abort', 'unlucky');
+          return { reply: { n: map[get.key] ?? null } };
+        },
+        count(map) {
+          reads.push('count');
+          for (const end = performance.now() + 1; performance.now() < end;);
+          return { reply: { n: Object.keys(map).length } };
+        },
+      },
+    });
+    return { service: closeLater(await serve(definition, quiet)), reads };
+  }
+
+  async function open<W extends AsyncGenerator>(watchers: W[]) {
+    await Promise.all(watchers.map((watcher) => watcher.next()));
+    const replies = watchers.map((watcher) => watcher.next());
+    await nextTurn();
+    return replies;
+  }
+
+  it('first repeat only the reads of a changed key, and then the others', async () => {
+    const { service, reads } = await startMap();
+    const replies = await open(['a', 'b', 'ab'].map((key) => service.watch({ type: 'get', key })));
+    reads.length = 0;
+    await service.put({ key: 'b', n: 1 });
+    expect([(await replies[1]!).value, reads]).toEqual([{ n: 1 }, ['b']]);
+    await waitUntil(() => reads.length === 3);
+    expect(reads).toEqual(['b', 'a', 'ab']);
+  });
+
+  it('let the event loop turn between reads of all keys, and finish them on close()', async () => {
+    const { service, reads } = await startMap();
+    const replies = await open(Array.from({ length: 100 }, () => service.watch({ type: 'count' })));
+    reads.length = 0;
+    await service.put({ key: 'a', n: 1 });
+    await nextTurn();
+    expect(reads.length).toBeLessThan(20);
+    await service.close();
+    for (const reply of replies) expect((await reply).value).toEqual({ n: 1 });
+  });
+
+  it('end a pending next() on return(), and stop reading', async () => {
+    const { service, reads } = await startMap();
+    const watcher = service.watch({ type: 'get', key: 'a' });
+    const [reply] = await open([watcher]);
+    await watcher.return();
+    await service.put({ key: 'a', n: 1 });
+    expect([(await reply!).done, reads]).toEqual([true, ['a']]);
+  });
+
+  it("reject with the node's error for an invalid request or a failing handler", async () => {
+    const { service } = await startMap();
+    const invalid = service.watch({ type: 'get', key: 1 as never });
+    await expect(invalid.next()).rejects.toMatchObject({ code: 12 });
+    const [reply] = await open([service.watch({ type: 'get', key: 'a' })]);
+    await service.put({ key: 'a', n: 13 });
+    await expect(reply).rejects.toMatchObject({ code: 14, message: 'unlucky' });
+  });
+});
+
 describe('the methods of a gossip service', () => {
   it('exist in a group and for the type AvailableNode, but not for Raft', async () => {
     const annotated: AvailableNode<typeof flags.requests> = flags;
@@ -106,44 +188,15 @@ it('ProgressTracker rejects current and later waits when the node has stopped', 
 });
 
 describe('the pace of watchers', () => {
-  /** Returns the rests of a watcher whose reads take `readMs`, if the log changes every 4 ms for 10 s. */
-  function listRests(readMs: number, watcherCount: number): number[] {
-    let time = 0;
-    jest.spyOn(performance, 'now').mockImplementation(() => time);
-    const [pace, rests] = [new WatcherPace(), [] as number[]];
-    for (; time < 10_000; time += 4) {
-      rests.push(Math.max(0, pace.restMs));
-      time += rests.at(-1)!;
-      pace.measure(() => (time += readMs), watcherCount);
-    }
-    jest.restoreAllMocks();
-    return rests;
-  }
-
-  it('never delays a cheap watcher, even next to an expensive one', () => {
-    expect(Math.max(...listRests(0.05, 2))).toBe(0);
-  });
-
   it.each([
-    [5, 1],
-    [0.05, 100],
-  ])('limits reads of %d ms by %d watchers to a tenth of the time', (readMs, count) => {
-    const busyFraction = (listRests(readMs, count).length * readMs * count) / 10_000;
-    expect(busyFraction).toBeCloseTo(0.1, 1);
-  });
-
-  it('does not rest when fake timers set the clock back', () => {
-    const now = jest.spyOn(performance, 'now').mockReturnValue(60_000);
-    const pace = new WatcherPace();
-    pace.measure(() => {}, 1);
-    now.mockReturnValue(0);
-    const { restMs } = pace;
-    now.mockRestore();
-    expect(restMs).toBeLessThan(0);
-  });
-
-  it('rests for at most 300 ms', () => {
-    expect(Math.max(...listRests(500, 1))).toBe(300);
+    ['rests nine times as long as it has read', 0, 0, 5, 45],
+    ['counts idle time as a rest', 45, 95, 5, -5],
+    ['saves up at most 500 ms', 0, 60_000, 100, 300],
+    ['does not rest after a short burst', 0, 60_000, 50, -50],
+    ['does not rest when fake timers set the clock back', -500, -60_000, 5, -455],
+    ['rests for at most 300 ms', 0, 0, 500, 300],
+  ])('%s', (_, debtMs, idleMs, sliceMs, restMs) => {
+    expect(computeDebt(debtMs, idleMs, sliceMs, 0.1)).toBeCloseTo(restMs);
   });
 
   it('lets an expensive watcher skip writes, and still yield the last one', async () => {

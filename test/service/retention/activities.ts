@@ -6,7 +6,8 @@ import { request as sendHttpRequest } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'maelstate/client';
-import type { ServeOptions } from 'maelstate/service';
+import { sharedMap } from 'maelstate/gossip';
+import { serve, type ServeOptions } from 'maelstate/service';
 import { findFreePort } from '../../support/free-port.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { type Activity, repeat } from './find-growth.ts';
@@ -203,9 +204,18 @@ export const gossip = (options: ServeOptions) =>
 
 export async function expiry(options: ServeOptions): Promise<Subject> {
   const { writeAndRead } = await startCluster(expiringMap, options);
+  const map = await serve(sharedMap({ ttlMs: 1 }), { log() {} });
+  const { signal } = new AbortController();
+  void map.watch('', { signal }).next(); // Its consumer stalls after the first key.
+  async function watch(key: string) {
+    const [watcher, unsubscribe] = [map.watch(key, { signal }), map.subscribe(key, () => {})];
+    await Promise.all([watcher.next(), map.set(key, true).then(() => watcher.return())]);
+    unsubscribe();
+  }
   return {
     activities: [
       { name: 'keys that expire', times: 500, run: writeAndRead, settle: () => delay(2000) },
+      { name: 'watchers that end', times: 300, run: watch, settle: () => delay(100) },
     ],
   };
 }

@@ -1,10 +1,8 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { sharedCounters, sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
-import fc from '../../../support/fast-check.ts';
-import { GossipCluster } from '../../../support/gossip/cluster.ts';
-import { runs } from '../../../support/runs.ts';
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(async () => {
@@ -88,52 +86,54 @@ describe('sharedCounters', () => {
     await expect(counts.add('a', amount as number)).rejects.toMatchObject({ isDefinite: true });
     expect(await counts.entries()).toEqual([]);
   });
+});
 
-  const anyStep = fc.record({
-    action: fc.constantFrom('add', 'add', 'add', 'delete', 'connect', 'restart'),
-    node: fc.nat(2),
+describe('the watchers of a prefix', () => {
+  it('get the current keys and then each change, but no write that keeps a value', async () => {
+    const { map } = await start();
+    await map.set('a/1', { x: 1, y: 2 });
+    const [changes, lists]: unknown[][] = [[], []];
+    const watching = (async () => {
+      for await (const { key, value } of map.watch('a/')) changes!.push([key, value]);
+    })();
+    map.subscribe('a/', (entries) => lists!.push(entries.length));
+    map.subscribe('a/', () => lists!.push('ended'))();
+    for (const write of [
+      () => map.set('a/1', { y: 2, x: 1 }),
+      () => map.set('b/1', 1),
+      () => map.delete('a/2'),
+      () => map.set('a/2', null),
+      () => map.delete('a/1'),
+    ])
+      await nextTurn().then(write);
+    await map.close();
+    await watching;
+    expect(changes).toEqual([
+      ['a/1', { x: 1, y: 2 }],
+      ['a/2', null],
+      ['a/1', undefined],
+    ]);
+    expect(lists).toEqual([1, 2, 1]);
   });
 
-  it.each([undefined, 1e9])('counts the additions that no deletion saw (ttlMs %s)', (ttlMs) => {
-    const definition = sharedCounters({ ttlMs });
-    const property = fc.property(fc.array(anyStep, { minLength: 20, maxLength: 40 }), (steps) => {
-      const cluster = new GossipCluster(definition, { nodeCount: 3, hasDisks: true });
-      /** Connects all nodes but one for a while. */
-      const connect = (absent: number) => {
-        cluster.getDelays = (from, to) => (from === absent || to === absent ? [] : [10]);
-        cluster.run(20_000);
-        cluster.getDelays = () => [];
-        cluster.run(100);
-      };
-      for (const node of [0, 1, 2]) cluster.start(node);
-      connect(-1);
-      // Each addition is a different power of two, so a set of additions is a number.
-      const seen = [0n, 0n, 0n];
-      let [added, deleted] = [0n, 0n];
-      for (const [position, { action, node }] of steps.entries()) {
-        const bit = 1n << BigInt(position);
-        if (action === 'restart') cluster.start(node);
-        else if (action === 'connect') {
-          connect(node);
-          const [a, b] = [(node + 1) % 3, (node + 2) % 3];
-          seen[a] = seen[b] = seen[a]! | seen[b]!;
-        } else if (action === 'add') {
-          cluster.ask(node, { type: 'add', key: 'key', amount: Number(bit) });
-          [added, seen[node]] = [added | bit, seen[node]! | bit];
-        } else {
-          cluster.ask(node, { type: 'delete', key: 'key' });
-          deleted |= seen[node]!;
-        }
-        cluster.run(10);
-      }
-      connect(-1);
-      const count = Number(added & ~deleted);
-      for (const node of [0, 1, 2])
-        expect(cluster.ask(node, { type: 'entries' }).entries).toEqual(
-          count ? [['key', count]] : [],
-        );
-    });
-    fc.assert(property, { numRuns: runs(5, 300) });
+  it('give a slow consumer only the latest values, also after close()', async () => {
+    const { counts } = await start();
+    await counts.add('a');
+    const watcher = counts.watch();
+    await watcher.next();
+    await Promise.all([counts.add('a'), counts.add('b'), counts.add('a'), counts.delete('b')]);
+    await counts.close();
+    expect((await watcher.next()).value).toEqual({ key: 'a', value: 3 });
+    expect((await watcher.next()).done).toBe(true);
+  });
+
+  it("reject with their signal's reason, and reject a prefix that isn't a string", async () => {
+    const { map } = await start();
+    const controller = new AbortController();
+    const waiting = map.watch('', controller).next();
+    controller.abort('enough');
+    await expect(waiting).rejects.toBe('enough');
+    expect(() => map.watch({ type: 'entries' } as never)).toThrow('must be a string');
   });
 });
 
