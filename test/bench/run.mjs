@@ -19,6 +19,7 @@ const benchmarks = {
     'A gossip service in an application, against NATS KV',
     'gossip/shared-state.mjs',
   ],
+  prefixes: ['Cost of a prefix beside other keys and their watchers', 'gossip/prefixes.mjs'],
   raft: ['Raft messages, latency, and failover time', 'raft/raft.mjs'],
   nodes: ['Every example node under its challenge workload', 'nodes.mjs'],
   durability: ['Throughput with and without a data directory', 'durability.mjs'],
