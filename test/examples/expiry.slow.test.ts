@@ -13,8 +13,9 @@ describeOnNats('the guide "Expire keys" with two gateways', () => {
 
   beforeAll(async () => {
     server = await NatsServer.start();
-    first = await startGateway(server.url, 'app');
-    second = await startGateway(server.url, 'app');
+    const options = { nats: server.url, cluster: 'app', nodes: 'auto' } as const;
+    first = await startGateway(options);
+    second = await startGateway(options);
   }, 60_000);
   afterEach(() => void jest.restoreAllMocks());
   afterAll(async () => {
@@ -54,22 +55,23 @@ describeOnNats('the guide "Expire keys" with two gateways', () => {
   }, 60_000);
 
   test('reports a user who appears and then expires', async () => {
-    const watcher = second.watchOnline();
-    expect((await watcher.next()).value).toEqual({ users: [] });
-    await first.markOnline('ann');
-    expect((await watcher.next()).value).toEqual({ users: ['ann'] });
+    let online: string[] | undefined;
+    second.watchRoom('lobby', (users) => (online = users));
+    await waitUntil(() => online?.length === 0);
+    await Promise.all([first.markOnline('lobby2', 'cy'), first.markOnline('lobby', 'ann')]);
+    await waitUntil(() => online!.length > 0);
+    expect(online).toEqual(['ann']);
     moveClock(28_000);
-    await second.markOnline('bob');
-    const lists = [(await watcher.next()).value];
-    if (lists[0]!.users.includes('ann')) lists.push((await watcher.next()).value);
-    expect(lists.at(-1)).toEqual({ users: ['bob'] });
+    await second.markOnline('lobby', 'bob');
+    await waitUntil(() => !online!.includes('ann'));
+    expect(online).toEqual(['bob']);
   }, 60_000);
 });
 
 it('each example of the guide "Expire keys" needs at most 15 lines, and no casts', () => {
   const blocks = parseCodeBlocks(readPage('docs/how-to/expire-keys.md'));
   const [start = [], ...parts] = blocks.map(({ text }) => text.split('\n').filter(Boolean));
-  const examples = [0, 2, 4].map((index) => [...start, ...parts[index]!, ...parts[index + 1]!]);
+  const examples = parts.slice(0, 3).map((lines) => [...start, ...lines]);
   expect(Math.max(...examples.map((lines) => lines.length))).toBeLessThanOrEqual(15);
   expect(examples.flat().filter((line) => /\b(as|any)\b|!\./.test(line))).toEqual([]);
 });

@@ -62,7 +62,9 @@ describeOnNats('the tutorial "Share state between web servers"', () => {
     const folder = mkdtempSync(join(tmpdir(), 'tutorial-'));
     const shell = openShell(folder);
     try {
-      const text = page.replace('$(npm pack --silent ../maelstate)', packPackage(folder));
+      const text = page
+        .replace('(cd maelstate && npm ci)\n', '')
+        .replace('$(npm pack --silent ../maelstate)', packPackage(folder));
       const blocks = parseCodeBlocks(await movePorts(text));
       for (const [index, block] of blocks.entries()) {
         const name = getFileName(block);
@@ -70,12 +72,7 @@ describeOnNats('the tutorial "Share state between web servers"', () => {
         if (block.language !== 'sh') continue;
         const shown = blocks[index + 1]?.language === 'log' ? blocks[index + 1]!.text : '';
         let result = await shell.run(block.text);
-        const status = shown.startsWith('INVALID') ? 1 : 0;
-        expect([block.text, result.status, shell.output]).toEqual([
-          block.text,
-          status,
-          shell.output,
-        ]);
+        expect([block.text, result.status, shell.output]).toEqual([block.text, 0, shell.output]);
         // On a busy host, gossip can take longer than the reader's pause before a read.
         if (/^sleep |^tail /m.test(block.text)) {
           const read = block.text.split('\n').at(-1)!;
@@ -87,7 +84,7 @@ describeOnNats('the tutorial "Share state between web servers"', () => {
         const missing = shown.split('\n').filter((line) => !isPrinted(line, result.stdout));
         expect({ missing, result }).toEqual({ missing: [], result });
       }
-      expect(shell.output.stderr.match(/No peer has confirmed/g)).toHaveLength(1);
+      expect(shell.output.stderr.match(/No peer has confirmed/g)).toHaveLength(2);
     } finally {
       shell.close();
       rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
@@ -98,7 +95,7 @@ describeOnNats('the tutorial "Share state between web servers"', () => {
     const [shared = [], server = []] = parseCodeBlocks(page)
       .filter((block) => getFileName(block))
       .map(({ text }) => text.split('\n').filter((line) => line && !line.startsWith('//')));
-    const ours = [...shared, ...server.filter((line) => /state\b|shared/.test(line))];
+    const ours = [...shared, ...server.filter((line) => /state\b|(flags|likes)\./.test(line))];
     expect(ours.length).toBeLessThanOrEqual(20);
     expect([...shared, ...server].filter((line) => /\b(as|any)\b|!\./.test(line))).toEqual([]);
   });

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, expect, it, jest } from '@jest/globals';
+import { sharedMap } from 'maelstate/gossip';
 import { createMachine } from 'xstate';
 import { serve } from '../../src/service.ts';
-import presence from '../examples/expiry/presence.ts';
 
 afterEach(() => void jest.useRealTimers());
 
@@ -23,8 +23,8 @@ it('a service that is closed under fake timers leaves no timer, and logs nothing
 it('close() releases the directory of an expired map while the fake timers advance', async () => {
   jest.useFakeTimers();
   const dataDir = mkdtempSync(join(tmpdir(), 'fake-timers-'));
-  const service = await serve(presence, { dataDir, log: () => {} });
-  await service.ping({ user: 'ann' });
+  const service = await serve(sharedMap({ ttlMs: 30_000 }), { dataDir, log: () => {} });
+  await service.set('ann', true);
   await jest.advanceTimersByTimeAsync(31_000);
   const closing = service.close();
   await jest.advanceTimersByTimeAsync(1000);

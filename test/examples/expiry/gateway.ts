@@ -1,21 +1,25 @@
-import { serve } from 'maelstate/service';
-import limits from './limits.ts';
-import presence from './presence.ts';
-import revocations from './revocations.ts';
+import { sharedCounters, sharedMap } from 'maelstate/gossip';
+import { serve, type ServeOptions } from 'maelstate/service';
 
-export async function startGateway(nats: string, cluster: string) {
-  const state = await serve({ revocations, limits, presence }, { nats, cluster, nodes: 'auto' });
+export async function startGateway(options: ServeOptions<'auto'>) {
+  const services = {
+    revoked: sharedMap<true>({ ttlMs: 20 * 60_000 }),
+    hits: sharedCounters({ ttlMs: 2 * 60_000 }),
+    presence: sharedMap<string>({ ttlMs: 30_000 }),
+  };
+  const { revoked, hits, presence, close } = await serve(services, options);
 
-  const logOut = (id: string) => state.revocations.revoke({ id });
-  const isRevoked = async (id: string) => (await state.revocations.check({ id })).isRevoked;
+  const logOut = (id: string) => revoked.set(id, true);
+  const isRevoked = async (id: string) => (await revoked.get(id)) === true;
 
   async function isAllowed(user: string) {
-    const { count } = await state.limits.hit({ key: `${user}:${Math.floor(Date.now() / 60_000)}` });
-    return count <= 100;
+    const minute = Math.floor(Date.now() / 60_000);
+    return (await hits.add(`${user}/${minute}`)) <= 100;
   }
 
-  const markOnline = (user: string) => state.presence.ping({ user });
-  const watchOnline = () => state.presence.watch({ type: 'list' });
+  const markOnline = (room: string, user: string) => presence.set(`${room}/${user}`, user);
+  const watchRoom = (room: string, show: (users: string[]) => void) =>
+    presence.subscribe(`${room}/`, (entries) => show(entries.map(([, user]) => user)));
 
-  return { logOut, isRevoked, isAllowed, markOnline, watchOnline, close: () => state.close() };
+  return { logOut, isRevoked, isAllowed, markOnline, watchRoom, close };
 }
