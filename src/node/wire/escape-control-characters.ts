@@ -1,5 +1,7 @@
 /** C0 and C1 controls, Unicode line and paragraph separators, and bidirectional overrides. */
-const CONTROL_CHARACTERS = /[\p{Cc}\u2028\u2029\u202A-\u202E\u2066-\u2069]/gu;
+// `\p{Cc}` would be shorter, but V8 builds its set when it parses the file, which slows every start.
+// oxlint-disable-next-line no-control-regex -- It has to match them.
+const CONTROL_CHARACTERS = /[\0-\x1F\x7F-\x9F\u2028\u2029\u202A-\u202E\u2066-\u2069]/gu;
 
 const SHORT_ESCAPES: Record<string, string> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
