@@ -4,7 +4,8 @@ import { join } from 'node:path';
 
 /** Each benchmark's description, followed by the scripts that it runs. */
 const benchmarks = {
-  throughput: ['Node throughput and startup time, against plain Node.js', 'throughput.mjs'],
+  throughput: ['Node throughput, against plain Node.js', 'throughput.mjs'],
+  startup: ["CPU time of a node's start, against plain Node.js", 'startup.mjs'],
   simulator: ['CPU time and memory of simulated tests', 'simulator.mjs'],
   messages: ['Broadcast messages per operation and latency', 'gossip/messages.mjs'],
   faults: ['Gossip convergence time and cost while a fault lasts', 'gossip/faults.mjs'],

@@ -1,5 +1,5 @@
-// `npm run bench -- throughput` measures a node's throughput and startup time against plain Node.js
-// nodes, and against another built checkout if BENCH_CONTROL is set.
+// `npm run bench -- throughput` measures a node's throughput against plain Node.js nodes, and
+// against another built checkout if BENCH_CONTROL is set.
 import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
@@ -155,28 +155,6 @@ async function runAcknowledged(file, cores) {
   return { ms: performance.now() - startedAt, memory, cpu };
 }
 
-/** Returns the milliseconds from spawning a node until its `init_ok`. */
-function measureStartup(file) {
-  return new Promise((resolve) => {
-    const startedAt = performance.now();
-    const child = spawn(process.execPath, [file], { stdio: ['pipe', 'pipe', 'inherit'] });
-    child.stdin.write(init(singleNode));
-    child.stdout.once('data', () => {
-      resolve(performance.now() - startedAt);
-      child.kill('SIGKILL');
-    });
-  });
-}
-
-/** Returns the milliseconds that Node.js takes to run an empty script. */
-function measureBareNode() {
-  return new Promise((resolve) => {
-    const startedAt = performance.now();
-    const child = spawn(process.execPath, ['-e', '0'], { stdio: 'ignore' });
-    child.once('exit', () => resolve(performance.now() - startedAt));
-  });
-}
-
 const print = (text) => process.stdout.write(`${text}\n`);
 
 /**
@@ -236,26 +214,8 @@ async function benchInterpreter() {
   print(`\nCPU time with the fast interpreter, XState's = 1: ${formatRatio(fast, xstate)}`);
 }
 
-async function benchStartup() {
-  print('\nStartup: from spawn to init_ok');
-  const measured = await alternate(
-    { 'bin/broadcast': () => measureStartup(nodes['bin/broadcast']), 'node -e 0': measureBareNode },
-    3 * ROUNDS,
-  );
-  const [nodeTimes, baselineTimes] = [measured['bin/broadcast'], measured['node -e 0']];
-  printTable([
-    ['command', 'median'],
-    ...Object.entries(measured).map(([name, times]) => [name, `${median(times).toFixed(0)} ms`]),
-    [
-      'difference',
-      `${median(nodeTimes.map((time, round) => time - baselineTimes[round])).toFixed(0)} ms`,
-    ],
-  ]);
-}
-
 print(
   `Median of ${ROUNDS} alternating rounds; Node.js ${process.version}, ${cpus().length} × ${cpus()[0].model.trim()}`,
 );
 await benchThroughput();
 await benchInterpreter();
-await benchStartup();
