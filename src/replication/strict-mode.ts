@@ -31,18 +31,23 @@ function listSloppyCallers(callee: AnyFunction): unknown[] {
   return Array.isArray(stack) ? stack : [];
 }
 
+/** Runs a handler until it first uses an argument, and returns whether that revealed sloppy mode. */
+function probe(handler: AnyFunction): boolean {
+  let callers: unknown[] = [];
+  const trap = () => {
+    callers = listSloppyCallers(trap);
+    throw callers;
+  };
+  const traps = { get: trap, set: trap, has: trap, ownKeys: trap, deleteProperty: trap };
+  const argument = new Proxy({}, traps);
+  callHandler('', () => discardPromise(handler(argument, argument, argument)));
+  return callers.includes(handler);
+}
+
 /** Returns `undefined` if finding out would run the handler's body. */
 function isSloppy(handler: AnyFunction): boolean | undefined {
   if (Object.hasOwn(handler, 'caller')) return true;
-  if (!DESTRUCTURES.test(Function.prototype.toString.call(handler))) return undefined;
-  let callers: unknown[] = [];
-  const get = () => {
-    callers = listSloppyCallers(get);
-    throw callers;
-  };
-  const argument = new Proxy({}, { get });
-  callHandler('', () => discardPromise(handler(argument, argument, argument)));
-  return callers.includes(handler);
+  return DESTRUCTURES.test(Function.prototype.toString.call(handler)) ? probe(handler) : undefined;
 }
 
 const createError = (type: string) =>
@@ -65,4 +70,19 @@ export function requireStrictMode(handlers: object, define: AnyFunction): void {
   for (const [type, handler] of Object.entries(handlers))
     if (typeof handler === 'function' && (isSloppy(handler) ?? isCallerSloppy))
       throw createError(type);
+}
+
+const probedErrors = new WeakMap<AnyFunction, TypeError | undefined>();
+
+/**
+ * Returns an error if a handler that `requireStrictMode` has accepted isn't in strict mode. The first
+ * call can run the start of the handler, so wait until a request would run it anyway.
+ */
+export function probeStrictMode(
+  handler: AnyFunction | undefined,
+  type: string,
+): TypeError | undefined {
+  if (handler && !probedErrors.has(handler))
+    probedErrors.set(handler, probe(handler) ? createError(type) : undefined);
+  return handler && probedErrors.get(handler);
 }

@@ -58,16 +58,15 @@ describe.each(Object.entries(engines))('a %s handler', (_, define) => {
   });
 });
 
-test('a Raft handler that returns a change for a read gets one warning for each request type', async () => {
+test('a Raft handler that returns a change for a read gets error 14', async () => {
   const node = startNode(
     engines.Raft((result) => result),
     { nodeIds: ['n0'] },
   ) as any;
-  for (const type of ['write', 'read', 'mistakenRead', 'otherMistakenRead', 'mistakenRead'])
-    expect((await node.ask({ type })).type).toBe(`${type}_ok`);
+  await node.ask({ type: 'write' });
+  for (const type of ['mistakenRead', 'otherMistakenRead']) {
+    const text = expect.stringMatching(`apply.${type} changed the state .* isRead `);
+    expect(await node.ask({ type })).toMatchObject({ code: 14, text });
+  }
   expect((await node.ask({ type: 'read' })).value).toBe(1);
-  expect(node.logs).toEqual([
-    expect.stringMatching(/\.mistakenRead returned .* isRead /),
-    expect.stringMatching(/\.otherMistakenRead returned .* isRead /),
-  ]);
 });

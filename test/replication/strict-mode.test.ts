@@ -3,6 +3,7 @@ import { Json, request } from 'maelstate';
 import { defineReplicated, lastWriterWins } from 'maelstate/gossip';
 import { defineService } from 'maelstate/raft';
 import { startNode } from 'maelstate/testing';
+import { defineStore, startStore } from '../support/raft/single-node.ts';
 
 /** Evaluates an expression outside of strict mode, as a CommonJS file without the directive would. */
 const evaluateSloppy = (code: string, ...args: unknown[]) =>
@@ -76,5 +77,31 @@ test.each([
   expect(await node.ask({ type: 'put' })).toMatchObject({
     code: 14,
     text: expect.stringContaining('Cannot modify the value of "stats"'),
+  });
+});
+
+describe('a Raft handler that reveals its mode only when it runs', () => {
+  const initial = { count: 0 };
+
+  test.each([
+    '(state) => (state.count++, { state, reply: {} })',
+    '(state, request) => (state[request.key] = 1, { state, reply: {} })',
+    '({ put(state) { const next = { ...state }; return { state: next, reply: {} }; } }).put',
+  ])('has its requests rejected if it is sloppy: %s', async (code) => {
+    const apply = { put: evaluateSloppy(code) };
+    const node = startNode(defineService({ requests, initial, apply, tellsApplied: true }));
+    const reply = await node.ask({ type: 'put', key: 'a' });
+    expect(reply).toMatchObject({ code: 14, text: expect.stringMatching(REFUSAL) });
+  });
+
+  test('is not run as an alarm if it is sloppy', () => {
+    const ring = evaluateSloppy('(state) => (state.count = 0, { ...state, hasRung: true })');
+    const alarm = { at: ({ count }: any) => (count > 0 ? 0 : undefined), ring };
+    const store = startStore(defineStore(initial, () => ({ count: 1 }), { alarm }));
+    store.put(1);
+    expect(store.getState()).toEqual({ count: 1 });
+    expect(store.findLines("The alarm handler must be in JavaScript's strict mode")).toHaveLength(
+      1,
+    );
   });
 });

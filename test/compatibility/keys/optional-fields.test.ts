@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineService, List, request, VersionedMap } from 'maelstate/raft';
 import { serve } from 'maelstate/service';
@@ -26,7 +27,6 @@ async function recordServiceMigration(keys: KeyRecorder): Promise<void> {
   const second = defineService({
     name: 'shop',
     version: 2,
-    strictData: true,
     previous: first,
     requests,
     initial: {} as object,
@@ -46,6 +46,10 @@ async function recordServiceMigration(keys: KeyRecorder): Promise<void> {
       async () => (await call('GET', '/status')).service?.versions.service === version,
     );
     await call('POST', '/touch');
+    // The snapshot after a migration is written in the background.
+    await waitUntil(
+      () => version === 1 || readFileSync(join(dataDir, 'n0/log')).includes('"types"'),
+    );
     keys.record('backup', await call('GET', '/backup'));
     await service.close();
   }

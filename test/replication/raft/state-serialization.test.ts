@@ -118,8 +118,11 @@ describe('a snapshot', () => {
   const define = (initial: unknown, options = {}) => defineStore(initial, () => 0, options).service;
   const save = (initial: unknown, state: unknown) => {
     const service = define(initial);
+    const versions = { engine: 4, service: 1 };
     return JSON.parse(
-      JSON.stringify(serializeApplied({ ...createInitialApplied(service), state }, service)),
+      JSON.stringify(
+        serializeApplied({ ...createInitialApplied(service), versions, state }, service),
+      ),
     );
   };
   const events = List.of(['created']);
@@ -143,7 +146,7 @@ describe('a snapshot', () => {
   });
 
   it.each([
-    ['it comes from an earlier release', define({ events }), { collections: undefined }],
+    ['it comes from an earlier release', define({ events }), { types: undefined }],
     ['the initial state now has an array', define({ events: [] }), {}],
     ['the service has restore', define({ events }, { restore: (json: unknown) => json }), {}],
   ])('restores a list as an array if %s', (_, service, fields) => {

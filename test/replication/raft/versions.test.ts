@@ -104,7 +104,7 @@ describe('version negotiation', () => {
   it('starts a new cluster at the latest versions', () => {
     const { versions, play } = startCluster(parseNodeArguments(version2, []));
     expect(play('ask n0 clear 1 1', 'settle')).toContain('n0 → c1 clear_ok');
-    expect(versions()).toEqual(ids.map(() => ({ engine: 3, service: 2 })));
+    expect(versions()).toEqual(ids.map(() => ({ engine: 4, service: 2 })));
   });
 
   it('upgrades the cluster after the last node is upgraded, and replays old entries with the old version', () => {
@@ -123,7 +123,7 @@ describe('version negotiation', () => {
       [1, 2],
       [2, 3],
     ];
-    expect(versions()).toEqual(ids.map(() => ({ engine: 3, service: 2 })));
+    expect(versions()).toEqual(ids.map(() => ({ engine: 4, service: 2 })));
     expect(applied().map((nodeApplied) => nodeApplied?.state)).toEqual(ids.map(() => notes));
 
     play('restart n2', ...elect);

@@ -1,29 +1,10 @@
 import type { Json } from 'maelstate';
+import { describeValue, EXACT_NUMBER, isPlainObject, MAX_DEPTH } from '../../plain-values.ts';
 
 /*
  * Peers and the disk get an entry as JSON, so the node that writes it must hold exactly that JSON, and
  * no handler may modify it later.
  */
-
-/** Leaves room around a request, which can have 500 levels. A cycle also reaches this limit. */
-const MAX_DEPTH = 1000;
-
-/** The brand of a request's `ExactNumber`, whose digits messages and the disk preserve. */
-const EXACT_NUMBER = Symbol.for('maelstate.exactNumber');
-
-/** Accepts the objects of other realms too, such as those of a Jest test. */
-export function isPlainObject(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) return false;
-  const prototype = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || !prototype || !Object.getPrototypeOf(prototype);
-}
-
-/** Describes a value for an error message, as in `an instance of Date`. */
-export function describeValue(value: unknown): string {
-  if (value === undefined || value === null || typeof value === 'number') return String(value);
-  if (typeof value !== 'object') return `a ${typeof value}`;
-  return `an instance of ${value.constructor?.name || 'a class'}`;
-}
 
 /**
  * Returns the value that a JSON round trip would give. It shares no object with the handler.

@@ -66,26 +66,22 @@ it('a leader that has dropped `previous` also sends the migrated state', () => {
   expect(returnWith(withoutPrevious)).toEqual({ total: 100 });
 });
 
-it('with strictData, a follower without `previous` gets a migrated state that has a Set', () => {
-  const options = { version: 2, strictData: true };
-  const migrate = ({ total }: any) => ({ total: total * 100, tags: new Set(['a']) });
-  const next = defineStore(initial, put, { ...options, previous, migrate });
-  const { returnWith } = missMigration(next, false);
-  const state = returnWith(defineStore(initial, put, options));
-  expect(state).toEqual({ total: 100, tags: new Set(['a']) });
-});
+it.each([toCents, withoutPrevious])(
+  'a late follower gets a Date that was added later (%#)',
+  (next) => {
+    const { write, returnWith } = missMigration(toCents, false);
+    write('date');
+    expect(returnWith(next)).toEqual({ total: 100, at: new Date(5) });
+  },
+);
 
-it('a follower that has the migration keeps a value that a snapshot would lose', () => {
-  const { write, returnWith } = missMigration(toCents, false);
-  write('date');
-  expect(returnWith(toCents)).toEqual({ total: 100, at: new Date(5) });
-});
-
-it('a follower without `previous` replays the log if a snapshot would lose a value', () => {
-  const addsDefault = defineMigration((state) => ({ ...state, at: null }));
-  const { write, returnWith } = missMigration(addsDefault, false);
-  write('date');
-  expect(returnWith(withoutPrevious)).toEqual({ total: 1, at: new Date(5) });
+it('a node stops at an entry whose migration it is missing', () => {
+  const entries = [
+    { term: 1, versions: { engine: 4, service: 1 } },
+    { term: 1, versions: { engine: 4, service: 2 }, migrations: [2] },
+  ];
+  for (const { restore } of [withoutPrevious, withoutMigrate])
+    expect(() => restore({ records: [{ after: 0, entries }] })).toThrow('migration to version 2');
 });
 
 it.each([null, false])('`migrate: %s` gives the leader no migration to announce', (migrate) => {

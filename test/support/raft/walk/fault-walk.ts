@@ -36,7 +36,7 @@ export interface WalkResult {
 
 /**
  * Runs a cluster under a random mix of faults, heals it, and checks what its clients saw. Each
- * process runs a random one of `builds`, with or without `strictData`.
+ * process runs a random one of `builds`.
  *
  * A walk has no faults during bootstrap, no node with two live processes, no old image of a
  * leader's disk, and no real file store.
@@ -105,11 +105,10 @@ function createProgramPicker(
   const programs = new Map<string, Program>(); // A machine is expensive to create.
   return (release) => {
     const index = random.index(builds.length);
-    const strictData = random.pick([false, true]);
-    const label = `build ${index}, release ${release}, strictData ${strictData}`;
+    const label = `build ${index}, release ${release}`;
     if (!programs.has(label)) {
       const { raft, createMachine, ...build } = builds[index]!;
-      const service = defineListReleases(raft, erases, builds.length === 1, strictData)[release]!;
+      const service = defineListReleases(raft, erases, builds.length === 1)[release]!;
       programs.set(label, { ...build, label, service, machine: createMachine(service, tunables) });
     }
     return programs.get(label)!;

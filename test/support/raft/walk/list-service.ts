@@ -15,13 +15,11 @@ type State = Record<string, number[]>;
  *
  * @param erases Whether every fourth write erases the log.
  * @param modifiesRequests Whether the handler changes its argument, which earlier builds don't allow.
- * @param strictData Must not change how a node applies or stores entries.
  */
 export function defineListReleases(
   { defineService, request, Type }: typeof Raft,
   erases: boolean,
   modifiesRequests: boolean,
-  strictData: boolean,
 ): Raft.ServiceNode<any>[] {
   const define = (field: string, options: object = {}) =>
     defineService({
@@ -42,7 +40,6 @@ export function defineListReleases(
         read: (state) => ({ state, reply: { ids: state[field]! } }),
       },
       ...(erases && { erasedAt: (state: State) => Math.floor(state[field]!.length / 4) }),
-      strictData,
       ...options,
     });
   const previous = define('id');
