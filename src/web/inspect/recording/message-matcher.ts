@@ -1,5 +1,6 @@
 import { toCanonicalJson } from '../../../node/wire/json/canonical-json.ts';
 import type { Message } from '../../../node/wire/message.ts';
+import { spellOut } from '../../../replication/gossip/protocol/spell-out.ts';
 import {
   isClientName,
   type MessageTable,
@@ -99,7 +100,7 @@ export class MessageMatcher {
     const { list } = this.#table;
     const sentAt = Math.max(at, list.at(-1)?.sentAt ?? at);
     const { type = 'no type' } = body as Partial<typeof body>;
-    const text = JSON.stringify(body);
+    const text = JSON.stringify(spellOut(body));
     return this.#table.add({ id: list.length, src, dest, type, body: text, sentAt, arrivedAt: [] });
   }
 

@@ -1,4 +1,5 @@
 import type { Frame } from '../../../harness/player/frame.ts';
+import { spellOut } from '../../../replication/gossip/protocol/spell-out.ts';
 import { MessageTable, type DiagramMessage } from '../../shared/space-time/message-table.ts';
 
 /**
@@ -14,7 +15,7 @@ export function buildStepMessageTable(frames: readonly Frame[]): MessageTable {
       const { id, src, dest, body, label } = effect.message;
       const time = step + (effectIndex + 1) / (effects.length + 1);
       if (effect.type === 'sent') {
-        const text = JSON.stringify(body);
+        const text = JSON.stringify(spellOut(body));
         // Matches the label on the stage.
         const [type = body.type] = /^[\p{L}_-]+/u.exec(label) ?? [];
         const message = { id, src, dest, type, label, body: text, sentAt: time, arrivedAt: [] };

@@ -107,6 +107,13 @@ it('the version vectors of the broadcast node leave its times exact', async () =
   expect(values.filter(({ isBound }) => isBound)).toEqual([]);
 });
 
+it('the runs of integers of a busy broadcast node leave its times exact', async () => {
+  const changes = { nodeCount: 10, rate: 100, latency: 100, timeLimit: 3 };
+  const { values } = await traceProgram(parseNodeArguments(broadcastNode, []), changes);
+  expect(values.length).toBeGreaterThan(100);
+  expect(values.filter(({ isBound }) => isBound)).toEqual([]);
+});
+
 it('the syncs of a durable broadcast node leave its times exact', async () => {
   const changes = { disk: 'keep', rate: 400, concurrency: '4n', latency: 20 } as const;
   const { values } = await traceProgram(parseNodeArguments(broadcastNode, []), changes);
