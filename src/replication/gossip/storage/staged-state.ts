@@ -20,6 +20,8 @@ export interface StagedState {
   entries: List<Json> | undefined;
   /** When the last part was accepted. */
   progressedAt: number;
+  /** Whether it replaced an unfinished state of the same sender, which may keep crashing. */
+  isRepeated: boolean;
 }
 
 export interface Staging {
@@ -42,7 +44,9 @@ function isBusy({ staged, budgetMs, now }: Stager, peer: EndpointId): boolean {
   if (!staged.entries) return true;
   // Two senders would replace each other's state forever, but a dead one must not block the next.
   const { maxProbeTimeoutMs } = computeGossipTiming(budgetMs);
-  return staged.src !== peer && now() - staged.progressedAt < maxProbeTimeoutMs;
+  return (
+    staged.src !== peer && !staged.isRepeated && now() - staged.progressedAt < maxProbeTimeoutMs
+  );
 }
 
 /** Returns the status for a peer's link, or `undefined` if the log isn't a map. */
@@ -75,5 +79,6 @@ export function stagePart(context: Stager, src: EndpointId, part: StatePart) {
     return { ...staged, entries: staged.entries.appendAll(entries), progressedAt };
   }
   if (first > 0 || !version || covers(log, version)) return undefined;
-  return { id, src, version, historyBytes, total, entries: List.of(entries), progressedAt };
+  const state = { id, src, version, historyBytes, total, entries: List.of(entries) };
+  return { ...state, progressedAt, isRepeated: staged?.src === src };
 }
