@@ -37,7 +37,7 @@ interface Scenario {
         downMs: number;
       }
     | undefined;
-  /** A node that restarts empty when the faults begin, and then needs the map's state. */
+  /** A node that restarts empty when the faults start, and then needs the map's state. */
   erased?: number | undefined;
 }
 

@@ -18,7 +18,7 @@ export const isOnProbation = ({ crashes }: LinkState): boolean =>
 export const isCrashing = ({ crashes, isHandingOver }: LinkState): boolean =>
   crashes.restarts === MAX_RESTARTS && !isHandingOver;
 
-/** Returns whether the peer has listed entries that this node still lacks. */
+/** Returns whether the peer has listed entries that this node is still missing. */
 export const isOwedEntries = ({ crashes: { goal }, sender }: LinkState): boolean =>
   goal !== undefined && !covers(sender.log, goal);
 
