@@ -1,4 +1,5 @@
 import { type MapEntry, TICKS_PER_MS } from '../crdts/registers.ts';
+import type { VersionVector } from '../crdts/replicated-log.ts';
 import type { MapLog } from '../crdts/replicated-values.ts';
 
 /*
@@ -8,6 +9,23 @@ import type { MapLog } from '../crdts/replicated-values.ts';
 
 /** The age at which entries are erased. The rest of the hour is for timers and slow disks. */
 export const MAX_HISTORY_MS = 50 * 60_000;
+
+/** The state of `machine/erase-history.ts`. */
+export interface Erasure {
+  /** The part of the map's replaced weight that has been erased. */
+  erasedWeight?: number;
+  /** Set while the timer runs. */
+  nextCheck?: HistoryCheck | undefined;
+}
+
+export interface HistoryCheck {
+  /** The map's version and replaced weight when the timer started. */
+  version: VersionVector;
+  replaced: number;
+  /** The monotonic time at which the entries are overdue, whatever their timestamps are. */
+  dueAt: number;
+  followsErasure: boolean;
+}
 
 /**
  * Returns whether a map holds an entry that is too old. The age comes from timestamps, so that neither

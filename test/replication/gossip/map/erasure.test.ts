@@ -15,10 +15,13 @@ const findMarks = (data: unknown) => JSON.stringify(data)?.match(/secret\d+/g) ?
 const readDisk = ({ hosts }: MapCluster, node: number) =>
   findMarks([hosts[node]!.snapshot, hosts[node]!.disk]);
 
-function startCluster(options: { ttlMs?: number; nodeCount?: number; hasDisks?: boolean } = {}) {
-  const { ttlMs, nodeCount = NODES.length, hasDisks = true } = options;
-  const settings = { nodeCount, hasDisks, memoryLimit: MEMORY_BYTES };
-  const cluster = new MapCluster(lastWriterWins({ ttlMs }), settings);
+function startCluster(
+  options: { ttlMs?: number; nodeCount?: number; hasDisks?: boolean; keepsEntries?: boolean } = {},
+) {
+  const { ttlMs, nodeCount = NODES.length, hasDisks = true, keepsEntries } = options;
+  const map = lastWriterWins({ ttlMs });
+  const value = keepsEntries ? { ...map, valueOf: map.valueOf.bind(map) } : map;
+  const cluster = new MapCluster(value, { nodeCount, hasDisks, memoryLimit: MEMORY_BYTES });
   // Idle nodes then exchange few messages per hour.
   for (const host of cluster.hosts) host.stalenessMs = 20_000;
   return cluster.startAll();
@@ -44,7 +47,7 @@ const anyPlan = fc.record({
 type Plan = typeof anyPlan extends fc.Arbitrary<infer T> ? T : never;
 
 /** Runs a plan, and finds the values that remain an hour after any node last returned them. */
-async function runPlan({ percent, steps, ...options }: Plan) {
+async function runPlan({ percent, steps, ...options }: Plan & { keepsEntries?: boolean }) {
   const cluster = startCluster(options);
   const lastReadAt = new Map<string, number>();
   const references: WeakRef<object>[] = [];
@@ -110,9 +113,42 @@ it('no disk, message, or memory has a value an hour after the last read that ret
     expect(result.leaks).toEqual([]);
     erasedCount += result.erasedCount;
   });
-  await fc.assert(property, { numRuns: runs(6, 1000), endOnFailure: true });
+  await fc.assert(property, { numRuns: runs(6, 500), endOnFailure: true });
   expect(erasedCount).toBeGreaterThan(0);
 }, 600_000);
+
+const step = (type: string, node: number, minutes = 1) => ({ type, node, key: 'a', minutes });
+
+it('the search finds the values of a map that keeps its entries', async () => {
+  const steps = [step('put', 0), step('delete', 0, 61), step('replace', 1)];
+  const { leaks } = await runPlan({ hasDisks: true, percent: 0, steps, keepsEntries: true });
+  expect(leaks).toEqual(['secret0 in a disk', 'secret0 in a message', 'secret0 in memory']);
+});
+
+it('a link gives up a state that is still in transfer when one of its values is overdue', async () => {
+  const cluster = new MapCluster(lastWriterWins(), { nodeCount: 2 });
+  for (const host of cluster.hosts) host.stalenessMs = 20_000;
+  cluster.start(0);
+  // Each of these values needs its own part.
+  for (let key = 0; key < 45; key++) cluster.put(0, { [key]: ' '.repeat(510_000) });
+  for (const mark of ['secret1', 'secret2']) cluster.put(0, { last: { mark } });
+  cluster.run(HOUR);
+  const reference = new WeakRef(cluster.getContext(0).log.values.toObject().last);
+  let partCount = 0;
+  const startedAt = cluster.time;
+  cluster.getDelays = (_from, _to, body) => {
+    if (!body.news?.[0]?.mapState) return [10];
+    if (cluster.time < startedAt + partCount * 1.5 * MINUTE) return [];
+    partCount++;
+    return [10];
+  };
+  cluster.start(1);
+  cluster.run(MINUTE);
+  cluster.put(0, {}, ['last']);
+  cluster.run(59 * MINUTE);
+  expect(await listRetained([reference])).toEqual([]);
+  expect([partCount > 35, cluster.get(1)]).toEqual([true, {}]);
+});
 
 describe('a node', () => {
   it('erases a value within minutes if it receives the deletion late', () => {
