@@ -76,7 +76,7 @@ export class LogReader {
     return values.index?.toKeys(registers) ?? registers;
   }
 
-  /** Returns `undefined` if a name from `listChanges` is known to have kept its value. */
+  /** Returns `undefined` if a name from `listChanges` is known to have the same value. */
   compare(before: any, after: any, name: string, nowMs: number): Presence | undefined {
     const layout = this.isReadyMade && (after as MapLog).values.index!.layout;
     if (!layout) return { had: true, has: true };

@@ -23,7 +23,7 @@ interface Write {
   value: number | undefined;
   at: number;
   process: object;
-  /** For a counter, the additions that this write renews, and those of them that are deleted. */
+  /** For a counter, the additions that this write renews, and the deleted ones among them. */
   added: Write[];
   deleted: Write[];
 }
