@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { sharedCounters, sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
+import { waitUntil } from '../../../support/wait-until.ts';
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(async () => {
@@ -64,6 +65,10 @@ describe('sharedMap', () => {
     expect(Object.keys((await map.get('key'))!)).toEqual(['name']);
   });
 
+  it.each([{ ttl: 1 }, 1000, { ttlMs: 0 }, { ttlMs: '1' }])('rejects the options %j', (options) => {
+    expect(() => sharedMap(options as never)).toThrow('ttlMs');
+  });
+
   it('needs a cluster name on NATS', async () => {
     const starting = serve(sharedMap(), { nats: 'nats://127.0.0.1:1', nodes: 'auto' });
     await expect(starting).rejects.toThrow('needs a cluster name');
@@ -114,6 +119,16 @@ describe('the watchers of a prefix', () => {
       ['a/1', undefined],
     ]);
     expect(lists).toEqual([1, 2, 1]);
+  });
+
+  it('notice a change at the end of a large list', async () => {
+    const { map } = await start();
+    await map.set('a', 'x'.repeat(50_000));
+    const lasts: unknown[] = [];
+    map.subscribe('', (entries) => lasts.push(entries[1]?.[1]));
+    for (const value of [1, 2])
+      await map.set('b', value).then(() => waitUntil(() => lasts.includes(value)));
+    expect(lasts).toEqual([undefined, 1, 2]);
   });
 
   it('give a slow consumer only the latest values, also after close()', async () => {
