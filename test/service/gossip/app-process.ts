@@ -15,6 +15,7 @@ export interface AppOptions {
   id?: string;
   dataDir?: string;
   staleness?: number;
+  jetstream?: boolean;
   /** The directory of the built checkout to run. */
   release?: string;
   env?: Record<string, string>;

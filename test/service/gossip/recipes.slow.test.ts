@@ -54,11 +54,13 @@ describeOnNats("the manual's recipes for gossip services", () => {
       { flags: { dark: true } },
       { value: 2 },
     ]);
-    expect(logs.filter((text) => /NATS|No peer/.test(text))).toEqual([]);
+    await second.close();
+    expect(await (await start()).hits.read()).toEqual({ value: 2 });
+    expect(logs.filter((text) => /NATS|JetStream stream \S+:|No peer/.test(text))).toEqual([]);
   });
 
-  test('keep the data if every process is killed, and the one with a disk starts last', async () => {
-    const nats = await startServer();
+  test('keep the data without JetStream if every process is killed, and the one with a disk starts last', async () => {
+    const nats = await startServer('--js=false');
     const command = findBlock('gossip.md', /--nodes auto --data-dir data$/m).trim();
     const args = command
       .replace(/nats:\S+/, nats)

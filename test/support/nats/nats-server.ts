@@ -29,7 +29,7 @@ export class NatsServer {
   readonly url: string;
   readonly #port: number;
   readonly #args: readonly string[];
-  readonly #folder = mkdtempSync(join(tmpdir(), 'nats-'));
+  readonly folder = mkdtempSync(join(tmpdir(), 'nats-'));
   #child: ChildProcess | undefined;
 
   private constructor(port: number, args: readonly string[]) {
@@ -53,7 +53,7 @@ export class NatsServer {
 
   /** Starts the server on the same port, with `extraArgs` added to its original arguments. */
   async restart(...extraArgs: string[]): Promise<void> {
-    const baseArgs = ['-a', '127.0.0.1', '-p', String(this.#port), '-js', '-sd', this.#folder];
+    const baseArgs = ['-a', '127.0.0.1', '-p', String(this.#port), '-js', '-sd', this.folder];
     this.#child = spawn('nats-server', [...baseArgs, ...this.#args, ...extraArgs], {
       stdio: 'ignore',
     });
@@ -66,7 +66,7 @@ export class NatsServer {
 
   async stop(): Promise<void> {
     await this.kill();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.folder, { recursive: true, force: true });
   }
 
   #isResponding(): Promise<boolean> {

@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { Build, SMALL_BATCHES } from './sandbox.ts';
+import { Build, SMALL_BATCHES, WITHOUT_COPIES } from './sandbox.ts';
 import type { ProcessOptions, SimulatedProcess } from './simulated-process.ts';
 import { World } from './world.ts';
 
-const build = new Build(undefined, SMALL_BATCHES);
+// The backlog of copies has its real size, which these narrow links would need minutes for.
+const build = new Build(undefined, [...SMALL_BATCHES, WITHOUT_COPIES]);
 let world: World;
 beforeEach(() => void (world = new World(build)));
 afterEach(() => world.end());

@@ -40,6 +40,9 @@ export const SMALL_BATCHES = [
   ['FRAME_CHARACTERS = 1048576', 'FRAME_CHARACTERS = 3e3'],
 ] as const;
 
+/** Leaves the delivery of each write to the links. */
+export const WITHOUT_COPIES = ['gossip?.copies?.send()', 'void 0'] as const;
+
 const TIMERS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate'];
 const GLOBALS = [...TIMERS, 'Date', 'performance', 'Math', 'console'];
 const PARAMETERS = ['require', 'exports', '__filename', '__dirname', 'globalThis', ...GLOBALS];

@@ -130,7 +130,8 @@ export class SimulatedProcess implements Host {
   kill(): void {
     if (!this.isAlive) return;
     this.#exit();
-    this.#world.nats.disconnect(this);
+    // The kernel still sends the bytes that the process has written.
+    for (const socket of this.sockets) (socket as { destroy(): void }).destroy();
   }
 
   /** Closes the connections of this process, and rejects new ones until `isCut` is reset. */

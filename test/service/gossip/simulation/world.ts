@@ -1,6 +1,7 @@
 import { createRandom } from './random.ts';
 import type { Build } from './sandbox.ts';
 import { Scheduler } from './scheduler.ts';
+import type { JetStreamMode } from './simulated-jetstream.ts';
 import { SimulatedNats } from './simulated-nats.ts';
 import { type ProcessOptions, SimulatedProcess } from './simulated-process.ts';
 
@@ -12,10 +13,13 @@ export class World {
   readonly build: Build;
   readonly processes: SimulatedProcess[] = [];
 
-  constructor(build: Build, { seed = 1, maxPayload = 2 ** 20 } = {}) {
+  constructor(
+    build: Build,
+    { seed = 1, maxPayload = 2 ** 20, jetstream = 'absent' as JetStreamMode } = {},
+  ) {
     this.build = build;
     this.random = createRandom(seed);
-    this.nats = new SimulatedNats(this.scheduler, maxPayload);
+    this.nats = new SimulatedNats(this.scheduler, maxPayload, jetstream);
   }
 
   start(options: ProcessOptions = {}): SimulatedProcess {

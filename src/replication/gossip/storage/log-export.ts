@@ -1,0 +1,51 @@
+import { CounterLog } from '../crdts/counter-log.ts';
+import { getMapState, hasDroppedEntries } from '../crdts/map-state.ts';
+import { type MapEntry, Registers, TICKS_PER_MS } from '../crdts/registers.ts';
+import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
+import { dropsHistory, type MapLog, type ReplicatedValue } from '../crdts/replicated-values.ts';
+
+/** The functions with which a service stores a log outside its node. A built file has its own classes. */
+export interface LogExport {
+  /** Tells apart the values whose entries are incompatible. */
+  valueType: 'map' | 'counter' | 'set';
+  /** Returns a map's winning writes, or the ranges of any other log. */
+  toCheckpoint(log: ReplicatedLog): {
+    map?: { historyBytes: number; nextExpiryMs: number | null };
+    items: Iterable<unknown>;
+  };
+  /** Returns the time of the oldest write. Set if a checkpoint omits deleted, replaced, and expired values. */
+  getOldestMs: ((ranges: readonly EntryRange[]) => number) | undefined;
+}
+
+/** Each range is short, because a checkpoint serializes one item at a time. */
+function* listRanges(log: ReplicatedLog): Generator<EntryRange> {
+  const version: Record<string, number> = {};
+  for (let ranges; (ranges = log.since(version, 1000)).length > 0;) {
+    for (const { origin, upTo } of ranges) version[origin] = upTo;
+    yield* ranges;
+  }
+}
+
+const getOldestEntryMs = (ranges: readonly EntryRange[]) =>
+  Math.min(...ranges.map(({ values }) => (values[0] as MapEntry).time / TICKS_PER_MS));
+
+export function createLogExport(value: ReplicatedValue<any, any>): LogExport {
+  const isMap = (value.nothing as MapLog).values instanceof Registers;
+  const erases = dropsHistory(value);
+  return {
+    valueType: isMap ? 'map' : value.nothing instanceof CounterLog ? 'counter' : 'set',
+    toCheckpoint(log) {
+      if (!erases && !hasDroppedEntries(log)) return { items: listRanges(log) };
+      const state = getMapState(log as MapLog);
+      const { nextExpiryMs } = (log as MapLog).values;
+      return {
+        map: {
+          historyBytes: state.historyBytes ?? 0,
+          nextExpiryMs: nextExpiryMs === Infinity ? null : nextExpiryMs,
+        },
+        items: state as unknown as Iterable<unknown>,
+      };
+    },
+    getOldestMs: erases ? getOldestEntryMs : undefined,
+  };
+}

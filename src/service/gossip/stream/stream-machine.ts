@@ -1,0 +1,155 @@
+import { assign, enqueueActions, fromPromise, not, setup } from 'xstate';
+import type { Log } from '../../../node/api/log.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
+import { NoJetStreamError } from './jetstream.ts';
+
+/** A hub appends this often. It is about the age of the writes that a crash of all processes loses. */
+export const APPEND_INTERVAL_MS = 250;
+
+/** How often each process reads the stream. It then appends what the hub has failed to append. */
+const READ_INTERVAL_MS = 5000;
+
+/** The first delay after a failure. It doubles up to `READ_INTERVAL_MS`. */
+export const RETRY_MS = 500;
+
+/** The server logs each denied request. */
+const UNAVAILABLE_RETRY_MS = 60_000;
+
+/** The steps of the machine, which runs one at a time. */
+export interface StreamSteps {
+  name: string;
+  log: Log;
+  isConnected(): boolean;
+  /** Whether the process has a disk and knows of no stream, so that a failure is of no consequence. */
+  isIndifferent(): boolean;
+  isMissing(): boolean;
+  hasReplacedMessages(): boolean;
+  read(): Promise<void>;
+  create(): Promise<void>;
+  write(): Promise<void>;
+  /** Resolves when this process is the hub, and has entries that it hasn't appended. */
+  waitForEntries(signal: AbortSignal): Promise<void>;
+}
+
+interface StreamContext {
+  steps: StreamSteps;
+  /** The time of the last read, or `-Infinity` if another one has been requested. */
+  readAt: number;
+  /** The number of consecutive failures, and the last one. */
+  failures: number;
+  problem?: Error | undefined;
+  /** The kind of the problem that the log has reported. */
+  reported?: ReturnType<typeof classify> | undefined;
+}
+
+const step = (run: (steps: StreamSteps, signal: AbortSignal) => Promise<void>) =>
+  fromPromise<void, StreamSteps>(({ input, signal }) => run(input, signal));
+const input = ({ context }: { context: StreamContext }) => context.steps;
+const onError = { target: 'failed', actions: ['countFailure', 'reportFailure'] } as const;
+
+/** Only a `failure` can end without an operator. */
+export function classify(problem: Error): 'unavailable' | 'foreign' | 'failure' {
+  if (problem instanceof NoJetStreamError) return 'unavailable';
+  return problem instanceof UsageError ? 'foreign' : 'failure';
+}
+
+/** Keeps a node's log and its cluster's stream in sync. `refresh` requests a read as soon as possible. */
+export const streamMachine = setup({
+  types: {
+    context: {} as StreamContext,
+    events: {} as { type: 'refresh' },
+    input: {} as StreamSteps,
+  },
+  actors: {
+    read: step((steps) => steps.read()),
+    create: step((steps) => steps.create()),
+    write: step((steps) => steps.write()),
+    waitForEntries: step((steps, signal) => steps.waitForEntries(signal)),
+  },
+  delays: {
+    appendInterval: APPEND_INTERVAL_MS,
+    readInterval: ({ context }) => context.readAt + READ_INTERVAL_MS - performance.now(),
+    retryDelay: ({ context: { problem, failures } }) =>
+      problem instanceof NoJetStreamError
+        ? UNAVAILABLE_RETRY_MS
+        : Math.min(RETRY_MS * 2 ** (failures - 1), READ_INTERVAL_MS),
+  },
+  guards: {
+    isConnected: ({ context }) => context.steps.isConnected(),
+    isStreamMissing: ({ context }) => context.steps.isMissing(),
+    isReadDue: ({ context }) => performance.now() >= context.readAt + READ_INTERVAL_MS,
+    isReadRequested: ({ context }) => context.readAt === -Infinity,
+    hasReplacedMessages: ({ context }) => context.steps.hasReplacedMessages(),
+  },
+  actions: {
+    requestRead: assign({ readAt: -Infinity }),
+    recordRead: assign({ readAt: () => performance.now() }),
+    countFailure: assign(({ context, event }) => ({
+      failures: context.failures + 1,
+      problem: (event as unknown as { error: Error }).error,
+    })),
+    reportFailure: enqueueActions(
+      ({ context: { steps, failures, problem, reported }, enqueue }) => {
+        const kind = classify(problem!);
+        // An election among the servers causes one failure, and an outage of NATS has its own warning.
+        const isTransient = kind === 'failure' && (failures === 1 || !steps.isConnected());
+        if (kind === reported || isTransient || steps.isIndifferent()) return;
+        enqueue.assign({ reported: kind });
+        const text =
+          kind === 'unavailable'
+            ? `Data is stored in memory only and will be lost if all processes stop, because ${problem!.message}. To persist it, use JetStream, or set --data-dir (or dataDir in serve()).`
+            : `Cannot use the JetStream stream ${steps.name}: ${problem!.message.replace(/\.$/, '')}. Until it works, new writes aren't stored there, and a process without a ready peer can't load its data. To run without JetStream, set --no-jetstream (or jetstream: false in serve()).`;
+        enqueue(() => steps.log(text, kind === 'unavailable' ? 'warning' : 'error'));
+      },
+    ),
+    recordSuccess: enqueueActions(({ context: { steps, reported }, enqueue }) => {
+      enqueue.assign({ failures: 0, problem: undefined, reported: undefined });
+      if (reported) enqueue(() => steps.log(`The JetStream stream ${steps.name} works again`));
+    }),
+  },
+}).createMachine({
+  id: 'stream',
+  context: (args) => ({ steps: args.input, readAt: -Infinity, failures: 0 }),
+  on: { refresh: { actions: 'requestRead' } },
+  initial: 'due',
+  states: {
+    due: { always: [{ guard: not('isConnected'), target: 'disconnected' }, 'reading'] },
+    // The server may return with other settings, or without its last messages.
+    disconnected: { on: { refresh: 'due' } },
+    reading: {
+      entry: 'recordRead',
+      invoke: {
+        src: 'read',
+        input,
+        onDone: [{ guard: 'isStreamMissing', target: 'creating' }, 'writing'],
+        onError,
+      },
+    },
+    creating: { invoke: { src: 'create', input, onDone: 'writing', onError } },
+    writing: {
+      invoke: {
+        src: 'write',
+        input,
+        onDone: { target: 'idle', actions: 'recordSuccess' },
+        onError,
+      },
+    },
+    idle: {
+      always: [
+        { guard: 'isReadDue', target: 'due' },
+        { guard: not('isConnected'), target: 'disconnected' },
+        // Deleting them takes the place of the wait between two appends.
+        { guard: 'hasReplacedMessages', target: 'writing' },
+      ],
+      invoke: { src: 'waitForEntries', input, onDone: 'collecting', onError: {} },
+      after: { readInterval: 'due' },
+    },
+    collecting: {
+      always: { guard: 'isReadRequested', target: 'due' },
+      after: {
+        appendInterval: [{ guard: 'isConnected', target: 'writing' }, { target: 'disconnected' }],
+      },
+    },
+    failed: { always: { guard: 'isReadRequested', target: 'due' }, after: { retryDelay: 'due' } },
+  },
+});

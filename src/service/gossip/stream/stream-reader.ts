@@ -1,0 +1,206 @@
+import { wallClock } from '../../../node/runtime/process-environment.ts';
+import type { MapState } from '../../../replication/gossip/crdts/map-state.ts';
+import {
+  covers,
+  type EntryRange,
+  type ReplicatedLog,
+  type VersionVector,
+} from '../../../replication/gossip/crdts/replicated-log.ts';
+import type { LoadedData } from '../../../replication/gossip/machine/merge-loaded.ts';
+import type { LogExport } from '../../../replication/gossip/storage/log-export.ts';
+import {
+  type Batch,
+  type Checkpoint,
+  createPartDecoder,
+  decodeMessage,
+  type Owner,
+} from './format.ts';
+import type { JetStream, StoredMessage, StreamState } from './jetstream.ts';
+
+export const MAX_CONCURRENT_REQUESTS = 8;
+
+/** The cost of a request, in bytes of the tail. It limits the number of messages that a start reads. */
+const REQUEST_BYTES = 8000;
+
+/** The node whose log a stream stores. */
+export interface StreamNode {
+  owner: Owner;
+  logExport: LogExport;
+  /** Returns the latest log, including entries that a disk hasn't synced. */
+  getLog(): ReplicatedLog;
+  merge(data: LoadedData): void;
+}
+
+/** A process's knowledge of the stream. */
+export interface View {
+  state: StreamState;
+  /** The sequence number of the last checkpoint, or 0. */
+  checkpointSeq: number;
+  /** Unset if there is none, or an operator has purged its parts. */
+  checkpoint?: Checkpoint;
+  /** The node has merged every message up to this one. */
+  position: number;
+  /** The checkpoint and the messages on `entries` have at least these entries. */
+  version: Record<string, number>;
+  /** The cost of reading the messages after the checkpoint. */
+  tailBytes: number;
+  /** Since when the stream may hold a value that no read can return. */
+  staleAt: number;
+}
+
+/** Merges a cluster's stream into a node's log. */
+export class StreamReader {
+  /** Unset until the first read, and while the stream doesn't exist. */
+  view: View | undefined;
+  /** The time of the newest message that this process has read. */
+  writtenAt = 0;
+  readonly #stream: JetStream;
+  readonly #node: StreamNode;
+
+  constructor(stream: JetStream, node: StreamNode) {
+    this.#stream = stream;
+    this.#node = node;
+  }
+
+  /**
+   * Merges the messages that this process hasn't read.
+   *
+   * @param beforeDownload Runs before a checkpoint is downloaded, and can wait for peers to send its entries.
+   * @throws UsageError if the stream belongs to another service or release.
+   */
+  async read(beforeDownload?: () => Promise<void>): Promise<void> {
+    for (let known = this.view; ; known = undefined) {
+      const state = await this.#stream.inspect();
+      if (!state) return void (this.view = undefined);
+      if (known && !isIntact(known, state)) known = undefined;
+      if (known?.position === state.last) return void (known.state = state);
+      const view = known
+        ? { ...known, state, version: { ...known.version } }
+        : await this.#readCheckpoint(state, beforeDownload);
+      const isComplete = view.position >= 0;
+      if (isComplete) await this.#readTail(view);
+      // The writer of a newer checkpoint may have erased messages before they were read.
+      if (((await this.#stream.getLast('checkpoint'))?.seq ?? 0) !== view.checkpointSeq) continue;
+      if (isComplete && covers(this.#node.getLog(), view.version)) return void (this.view = view);
+      throw new Error(
+        `the stream is damaged. If a running process has the data, it stores that again after you run: nats stream rm ${this.#stream.name}`,
+      );
+    }
+  }
+
+  /** Adds the ranges of a batch to the view's version, unless they follow a gap. */
+  advance({ version }: View, ranges: readonly EntryRange[]): void {
+    const log = this.#node.getLog();
+    for (const range of ranges) {
+      const { origin, upTo, values } = range;
+      const count = version[origin] ?? 0;
+      // A counter accepts gaps, which this tests with an origin that no log has.
+      if (upTo - values.length <= count || log.reaches({ ...range, origin: '' }))
+        version[origin] = Math.max(count, upTo);
+    }
+  }
+
+  /** Adds a message on `entries` to the view's tail. */
+  addToTail(view: View, ranges: readonly EntryRange[], bytes: number): void {
+    view.tailBytes += bytes + REQUEST_BYTES;
+    view.staleAt = Math.min(view.staleAt, this.#node.logExport.getOldestMs?.(ranges) ?? Infinity);
+  }
+
+  /** Returns the view as of the last checkpoint. Its position is -1 if a part is missing. */
+  async #readCheckpoint(state: StreamState, beforeDownload?: () => Promise<void>): Promise<View> {
+    const message = await this.#stream.getLast('checkpoint');
+    const checkpointSeq = message?.seq ?? 0;
+    const position = state.first - 1;
+    const empty = { state, checkpointSeq, position, version: {}, tailBytes: 0, staleAt: Infinity };
+    const checkpoint = message && this.#decode<Checkpoint>(message);
+    // An operator can purge or replace the stream between a checkpoint's parts and its last message.
+    if (!checkpoint || checkpoint.parts.first < state.first) return empty;
+    if (checkpoint.parts.first >= checkpointSeq) return empty;
+
+    const { through, parts, map } = checkpoint;
+    const decode = createPartDecoder();
+    const isMerged = () => covers(this.#node.getLog(), version!);
+    const items: unknown[] = [];
+    let version: VersionVector | undefined;
+    for (let [index, seq] = [0, parts.first - 1]; index < parts.count; index++) {
+      const part = await this.#stream.getNext(`parts.${parts.id}`, seq);
+      const decoded = part && (index > 0 || part.seq === parts.first) && decode(part.data);
+      if (!decoded) return { ...empty, position: -1 };
+      seq = part.seq;
+      for (const item of decoded) items.push(item);
+      if (version || !(version = items.shift() as VersionVector | undefined)) continue;
+      if (!isMerged()) await beforeDownload?.();
+      if (isMerged()) break;
+    }
+    if (!isMerged()) {
+      const mapState = map && { version, historyBytes: map.historyBytes, entries: items };
+      this.#node.merge(
+        mapState ? { state: mapState as MapState } : { ranges: items as EntryRange[] },
+      );
+    }
+    const staleAt = map?.nextExpiryMs ?? Infinity;
+    return { ...empty, checkpoint, position: through, version: { ...version }, staleAt };
+  }
+
+  async #readTail(view: View): Promise<void> {
+    const { state, position, checkpoint } = view;
+    const messages = await this.#scan('entries', position, state.last);
+    const batches = messages.map((message) => this.#decode<Batch>(message).ranges);
+    for (const [index, ranges] of batches.entries()) {
+      this.advance(view, ranges);
+      this.addToTail(view, ranges, messages[index]!.data.length);
+    }
+    this.#node.merge({ ranges: batches.flat() });
+    for (const origin of state.copyOrigins) await this.#readCopies(origin, position);
+    view.position = Math.max(position, state.last);
+    // Copies and the parts of a failed checkpoint hold values too.
+    if (view.position > (checkpoint ? checkpoint.through + checkpoint.parts.count + 1 : 0))
+      view.staleAt = Math.min(view.staleAt, wallClock());
+  }
+
+  /** Reads an origin's copies backward, because the batches repeat all but the last ones. */
+  async #readCopies(origin: string, position: number): Promise<void> {
+    const subject = `copies.${origin}`;
+    const last = await this.#stream.getLast(subject);
+    if (!last) return;
+    const toRanges = (message: StoredMessage) => this.#decode<Batch>(message).ranges;
+    const ranges = toRanges(last);
+    for (let end = last.seq - 1; end > position && !this.#node.getLog().reaches(ranges[0]!);) {
+      // Each message has at least one entry.
+      const missing = ranges[0]!.upTo - this.#node.getLog().count(origin);
+      const start = Math.max(position, end - Math.min(missing, 1000));
+      ranges.unshift(...(await this.#scan(subject, start, end)).flatMap(toRanges));
+      end = start;
+    }
+    this.#node.merge({ ranges });
+  }
+
+  /** Returns a subject's messages whose sequence numbers are above `start` and at most `end`. */
+  async #scan(subject: string, start: number, end: number): Promise<StoredMessage[]> {
+    const length = Math.max(8, Math.ceil((end - start) / MAX_CONCURRENT_REQUESTS));
+    const scanSegment = async (from: number) => {
+      const messages: StoredMessage[] = [];
+      for (let [seq, to] = [from, Math.min(end, from + length)]; seq < to;) {
+        const message = await this.#stream.getNext(subject, seq);
+        seq = message?.seq ?? Infinity;
+        if (seq <= to) messages.push(message!);
+      }
+      return messages;
+    };
+    const segments = [];
+    for (let from = start; from < end; from += length) segments.push(scanSegment(from));
+    return (await Promise.all(segments)).flat();
+  }
+
+  #decode<T extends Batch | Checkpoint>({ data }: StoredMessage): T {
+    const message = decodeMessage<T>(this.#node.owner, this.#stream.name, data);
+    this.writtenAt = Math.max(this.writtenAt, message.at);
+    return message;
+  }
+}
+
+/** Returns whether the stream still has every message that the view counts. */
+export function isIntact(view: View, { epoch, first, last }: StreamState): boolean {
+  const firstNeeded = Math.max(view.state.first, (view.checkpoint?.through ?? 0) + 1);
+  return epoch === view.state.epoch && first <= firstNeeded && last >= view.position;
+}

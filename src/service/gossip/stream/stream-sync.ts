@@ -1,0 +1,187 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { type Actor, createActor, type SnapshotFrom, waitFor } from 'xstate';
+import type { Log } from '../../../node/api/log.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
+import {
+  covers,
+  type EntryRange,
+  type ReplicatedLog,
+  type VersionVector,
+} from '../../../replication/gossip/crdts/replicated-log.ts';
+import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
+import { realClock } from '../../fake-timers.ts';
+import type { ProgressTracker } from '../progress-tracker.ts';
+import { JetStream, NoJetStreamError } from './jetstream.ts';
+import { APPEND_INTERVAL_MS, classify, RETRY_MS, streamMachine } from './stream-machine.ts';
+import { type StreamNode, StreamReader } from './stream-reader.ts';
+import { StreamWriter } from './stream-writer.ts';
+
+/** How long a stop retries after errors, and how long it waits for one response. */
+const FLUSH_TIMEOUT_MS = 3000;
+
+interface SyncOptions extends StreamNode {
+  wire: NatsTransport;
+  /** A process with a disk uses an existing stream. It doesn't create one, and doesn't wait for one. */
+  hasDisk: boolean;
+  progress: ProgressTracker;
+  isHub(): boolean;
+  log: Log;
+}
+
+/** Loads a node's log from its cluster's JetStream stream, and stores it there in the background. */
+export class StreamSync {
+  readonly #options: SyncOptions;
+  readonly #stream: JetStream;
+  readonly #reader: StreamReader;
+  readonly #writer: StreamWriter;
+  readonly #actor: Actor<typeof streamMachine>;
+  /** The node's version at the last two reads. The hub has had the time to append the older one. */
+  #versions: [older: VersionVector, newer: VersionVector] = [{}, {}];
+  #hasRead = false;
+  #appendedLog: ReplicatedLog | undefined;
+  /** The first call of `flush` ends `running`. From `overdue` on, it no longer retries. */
+  #phase: 'running' | 'closing' | 'overdue' = 'running';
+
+  constructor(options: SyncOptions) {
+    const { wire, hasDisk, progress, isHub, getLog, log } = (this.#options = options);
+    const stream = (this.#stream = new JetStream(wire));
+    const reader = (this.#reader = new StreamReader(stream, options));
+    const writer = (this.#writer = new StreamWriter(stream, options, reader));
+    this.#actor = createActor(streamMachine, {
+      clock: realClock,
+      input: {
+        name: stream.name,
+        log,
+        isConnected: () => wire.isOpen,
+        isIndifferent: () => hasDisk && !reader.view,
+        isMissing: () => !hasDisk && !reader.view,
+        hasReplacedMessages: () => writer.hasReplacedMessages && this.#deletesNow,
+        read: () => this.#read(),
+        create: () => stream.create().then(() => reader.read()),
+        write: () => this.#write(),
+        waitForEntries: (signal) =>
+          progress.waitFor(
+            () => reader.view !== undefined && isHub() && getLog() !== this.#appendedLog,
+            signal,
+          ),
+      },
+    });
+  }
+
+  /** The number of entries that may be missing from the stream, or `undefined` if the service doesn't use one. */
+  get missingCount(): number | undefined {
+    const isUnused = this.#options.hasDisk || this.#problem instanceof NoJetStreamError;
+    return isUnused && !this.#reader.view ? undefined : this.#writer.countMissing();
+  }
+
+  /** Whether a copy has a chance to be stored. */
+  get acceptsCopies(): boolean {
+    return this.#reader.view !== undefined && !(this.#problem instanceof UsageError);
+  }
+
+  /** Starts the background work, unless it has started. */
+  start(): void {
+    this.#actor.start();
+  }
+
+  /**
+   * Starts, and resolves when reads show the stream's data, or there is none.
+   *
+   * @throws UsageError if the stream belongs to another service or release.
+   */
+  async load(): Promise<void> {
+    const { hasDisk, progress, getLog, log } = this.#options;
+    const size = getLog().size;
+    this.start();
+    const { context } = await this.#waitFor((state) => {
+      if (!state.matches('failed') && !state.matches('disconnected'))
+        return state.matches('writing');
+      return this.#isFinalProblem || hasDisk || this.#hasRead;
+    });
+    if (context.problem instanceof UsageError) throw context.problem;
+    const version = getLog().version();
+    await progress.waitFor((next) => covers(next.log as ReplicatedLog, version));
+    if (getLog().size === size || !this.#reader.writtenAt) return;
+    const date = new Date(this.#reader.writtenAt).toISOString();
+    log(`Loaded the JetStream stream ${this.#stream.name}, last written at ${date}`);
+  }
+
+  /** Call this after an outage of NATS. */
+  refresh(): void {
+    this.#actor.send({ type: 'refresh' });
+  }
+
+  /** See `StreamWriter.post`. */
+  post(range: EntryRange): void {
+    this.#writer.post(range);
+  }
+
+  /** Stores every entry before a stop. It waits as long as JetStream responds without errors. */
+  async flush(): Promise<void> {
+    if (this.#phase === 'running') {
+      this.#phase = 'closing';
+      void delay(FLUSH_TIMEOUT_MS, null, { ref: false }).then(() => (this.#phase = 'overdue'));
+    }
+    if (this.#options.getLog().size === 0) return;
+    this.start(); // A process that is still behind can have acknowledged writes too.
+    while (this.missingCount !== undefined && this.#options.wire.isOpen) {
+      this.refresh(); // The read notices a stream that has been removed.
+      const settled = this.#waitFor(({ value }) =>
+        ['idle', 'failed', 'disconnected'].includes(value),
+      ).then(Boolean, () => true);
+      for (let count = -1; count !== this.#stream.responseCount;) {
+        count = this.#stream.responseCount;
+        if (await Promise.race([settled, delay(FLUSH_TIMEOUT_MS, false, { ref: false })])) break;
+      }
+      const isStored = this.#actor.getSnapshot().matches('idle') && !this.missingCount;
+      if (isStored || this.#isFinalProblem || this.#phase === 'overdue') return;
+      await delay(RETRY_MS);
+    }
+  }
+
+  stop(): void {
+    this.#actor.stop();
+  }
+
+  get #problem(): Error | undefined {
+    return this.#actor.getSnapshot().context.problem;
+  }
+
+  /** Whether the problem needs an operator. */
+  get #isFinalProblem(): boolean {
+    return this.#problem !== undefined && classify(this.#problem) !== 'failure';
+  }
+
+  /** Other processes would only repeat the hub's requests, so they delete once after each read. */
+  get #deletesNow(): boolean {
+    return this.#phase === 'running' && this.#options.isHub();
+  }
+
+  #waitFor(test: (state: SnapshotFrom<typeof streamMachine>) => boolean) {
+    return waitFor(this.#actor, test);
+  }
+
+  async #read(): Promise<void> {
+    // The entries of a hub's checkpoint are usually in flight, and a download is expensive.
+    const mayWait = this.#hasRead && this.#phase === 'running';
+    await this.#reader.read(mayWait ? () => delay(RETRY_MS, undefined, { ref: false }) : undefined);
+    this.#hasRead = true;
+    this.#versions = [this.#versions[1], this.#options.getLog().version()];
+  }
+
+  async #write(): Promise<void> {
+    const { isHub, getLog } = this.#options;
+    const writer = this.#writer;
+    const isDue = () => this.#phase === 'running' && writer.isCheckpointDue(isHub());
+    try {
+      const log = getLog();
+      const isResponsible = isHub() || this.#phase !== 'running';
+      if (isResponsible || writer.countMissing(this.#versions[0]) > 0) await writer.append();
+      this.#appendedLog = log;
+      if (isDue()) await writer.compact(isDue);
+    } finally {
+      // This also makes room in a full stream.
+      if (this.#phase === 'running') await writer.deleteReplaced(APPEND_INTERVAL_MS);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { jetstreamManager } from '@nats-io/jetstream';
+import { connect } from '@nats-io/transport-node';
+import { serve } from 'maelstate/service';
+import { streamServices } from '../service/gossip/stream-services.ts';
+import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
+
+/** Each character is a byte, because a part can end within a character. */
+type Messages = [subject: string, bytes: string][];
+
+const fixture = readFileSync(join(import.meta.dirname, 'fixtures/stream-1/messages.ndjson'), 'utf8')
+  .trim()
+  .split('\n')
+  .map((line) => JSON.parse(line))
+  .map(([subject, base64]) => [subject, atob(base64)]) as Messages;
+
+/** Starts the services on streams that hold some messages, and returns their data. */
+async function load(messages: Messages) {
+  const server = await NatsServer.start();
+  const connection = await connect({ servers: server.url });
+  try {
+    const manager = await jetstreamManager(connection);
+    for (const key of Object.keys(streamServices)) {
+      const subjects = [`maelstate.default-${key}.all.stored.>`];
+      await manager.streams.add({ name: `maelstate-default-${key}`, subjects });
+    }
+    for (const [subject, bytes] of messages)
+      await manager.jetstream().publish(subject, Buffer.from(bytes, 'latin1'));
+    const group = await serve(streamServices, { nats: server.url, nodes: ['n0'], log() {} });
+    const data = [await group.map.entries(), await group.set.read(), await group.counter.read()];
+    await group.close();
+    return data;
+  } finally {
+    await connection.close();
+    await server.stop();
+  }
+}
+
+describeOnNats('the JetStream stream of a gossip service', () => {
+  test('opens whole in format 1', async () => {
+    const large = 'é'.repeat(600);
+    const keys = Object.entries({ batched: 'b', copied: 'c', kept: 'new', large });
+    const items = ['batched', 'copied', 'first', large];
+    expect(await load(fixture)).toEqual([keys, { value: items }, { value: 7 }]);
+  });
+
+  test('is rejected in a newer format', async () => {
+    const newer = fixture.map(([subject, text]) => [
+      subject,
+      text.replace('"format":1', '"format":2'),
+    ]);
+    await expect(load(newer as Messages)).rejects.toThrow('needs a newer release');
+  });
+});

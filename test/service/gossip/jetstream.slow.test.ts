@@ -1,0 +1,175 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, jest, test } from '@jest/globals';
+import { jetstreamManager } from '@nats-io/jetstream';
+import { connect } from '@nats-io/transport-node';
+import { sharedCounters, sharedMap } from 'maelstate/gossip';
+import { serve } from 'maelstate/service';
+import { findFreePort } from '../../support/free-port.ts';
+import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
+import { isThorough } from '../../support/runs.ts';
+import { waitUntil } from '../../support/wait-until.ts';
+import { AppProcess } from './app-process.ts';
+import { streamServices } from './stream-services.ts';
+
+describeOnNats('a gossip service without disks, on JetStream', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'jetstream-'));
+  const cleanups: (() => unknown)[] = [() => rmSync(directory, { recursive: true })];
+  afterAll(async () => {
+    for (const cleanUp of cleanups.toReversed()) await cleanUp();
+  });
+
+  async function startServer(config = '') {
+    const file = join(mkdtempSync(join(directory, 'server-')), 'nats.conf');
+    writeFileSync(file, config);
+    const server = await NatsServer.start('-c', file);
+    cleanups.push(() => server.stop());
+    return server;
+  }
+
+  /** A list of one node starts without a wait for peers. */
+  const alone = ({ url }: NatsServer) => ({ nats: url, cluster: 'app', nodes: ['n0'], log() {} });
+
+  async function withStreams<T>({ url }: NatsServer, use: (streams: any) => Promise<T>) {
+    const connection = await connect({ servers: url });
+    return jetstreamManager(connection)
+      .then(({ streams }) => use(streams))
+      .finally(() => connection.close());
+  }
+
+  function createCluster(nats: string) {
+    const all: AppProcess[] = [];
+    async function start() {
+      const app = await AppProcess.start({
+        name: `p${all.length}`,
+        nats,
+        cluster: 'app',
+        nodes: 'auto',
+      });
+      all.push(app);
+      cleanups.push(() => app.stop('SIGKILL'));
+      await app.waitUntilReady();
+      await app.waitUntilWriting();
+      return app;
+    }
+    const listAcknowledged = () => all.flatMap(({ keys }) => keys.put);
+    const listMissing = async (app: AppProcess, acknowledged: string[]) => {
+      const keys = await app.readKeys();
+      return acknowledged.filter((key) => !keys.has(key));
+    };
+    return { start, listAcknowledged, listMissing };
+  }
+
+  test('keeps each type of value while it scales to zero, also above max_payload', async () => {
+    const options = alone(await startServer('max_payload: 2048'));
+    const items = ['a', 'b'.repeat(5000), 'c'];
+    for (const item of items) {
+      const group = await serve(streamServices, options);
+      await group.map.set('last', item);
+      await group.map.set(item[0]!, item);
+      await group.map.delete('a');
+      await Promise.all([group.set.add({ item }), group.counter.add({ item: 2 })]);
+      await group.close();
+    }
+    const group = await serve(streamServices, options);
+    cleanups.push(() => group.close());
+    expect([await group.map.entries(), await group.set.read(), await group.counter.read()]).toEqual(
+      [Object.entries({ b: items[1], c: 'c', last: 'c' }), { value: items }, { value: 6 }],
+    );
+  });
+
+  test('stores its data again after a purge, and starts empty only if told to', async () => {
+    const server = await startServer();
+    const readAfterStart = async (options = {}) => {
+      const map = await serve(sharedMap(), { ...alone(server), ...options });
+      return map.get('key').finally(map.close);
+    };
+    const map = await serve(sharedMap(), alone(server));
+    await map.set('key', 'value');
+    await withStreams(server, (streams) => streams.purge('maelstate-app'));
+    await map.close();
+    expect(await readAfterStart({ jetstream: false })).toBeUndefined();
+    expect(await readAfterStart()).toBe('value');
+    await expect(serve(sharedCounters(), alone(server))).rejects.toThrow(
+      'nats stream rm maelstate-app',
+    );
+    await withStreams(server, (streams) => streams.delete('maelstate-app'));
+    expect(await readAfterStart()).toBeUndefined();
+  });
+
+  test('loses no acknowledged write if its only process is killed', async () => {
+    const { start, listAcknowledged, listMissing } = createCluster((await startServer()).url);
+    const first = await start();
+    await waitUntil(() => first.keys.put.length > 40);
+    await first.stop('SIGKILL');
+    const acknowledged = listAcknowledged();
+    expect(await listMissing(await start(), acknowledged)).toEqual([]);
+  });
+
+  if (isThorough)
+    test('loses no write while three servers and the processes restart, and it scales to zero', async () => {
+      const routes = await Promise.all(
+        [0, 1, 2].map(async () => `nats://127.0.0.1:${await findFreePort()}`),
+      );
+      const servers = await Promise.all(
+        routes.map((route, index) => {
+          const settings = `name: test, listen: "${new URL(route).host}", routes: ${JSON.stringify(routes)}`;
+          return startServer(`server_name: s${index}\ncluster { ${settings} }`);
+        }),
+      );
+      const { start, listAcknowledged, listMissing } = createCluster(
+        servers.map(({ url }) => url).join(),
+      );
+      const hasThreeReplicas = async () => {
+        const { cluster } = await withStreams<any>(servers[0]!, (streams) =>
+          streams.info('maelstate-app'),
+        );
+        return cluster.replicas.filter(({ current }: any) => current).length === 2;
+      };
+      await waitUntil(() => withStreams(servers[0]!, async () => true).catch(() => false));
+      const apps = [await start(), await start(), await start()];
+      for (const [index, server] of servers.entries()) {
+        await waitUntil(() => hasThreeReplicas().catch(() => false));
+        await server.kill();
+        const old = apps[index]!;
+        apps[index] = await start();
+        expect(await old.stop('SIGTERM')).toBe(0);
+        await server.restart();
+      }
+      await waitUntil(() => hasThreeReplicas().catch(() => false));
+      expect(await Promise.all(apps.map((app) => app.stop('SIGTERM')))).toEqual([0, 0, 0]);
+      const acknowledged = listAcknowledged();
+      expect(await listMissing(await start(), acknowledged)).toEqual([]);
+    }, 300_000);
+
+  test("erases a deleted and an expired value from the server's files within an hour", async () => {
+    const server = await startServer();
+    const services = { users: sharedMap(), sessions: sharedMap({ ttlMs: 60_000 }) };
+    const listStored = () => {
+      const files = readdirSync(server.folder, { recursive: true, encoding: 'utf8' });
+      const blocks = files.filter((name) => name.endsWith('.blk'));
+      const text = blocks.map((name) => readFileSync(join(server.folder, name), 'latin1')).join();
+      return ['deleted-secret', 'expired-secret', 'kept-value'].filter((each) =>
+        text.includes(each),
+      );
+    };
+    const before = await serve(services, alone(server));
+    await before.users.set('ann', 'deleted-secret');
+    await before.users.set('bob', 'kept-value');
+    await before.sessions.set('ann', 'expired-secret');
+    await before.users.delete('ann');
+    await before.close();
+    await waitUntil(() => listStored().length === 3);
+
+    const { now } = Date;
+    const clock = jest.spyOn(Date, 'now').mockImplementation(() => now() + 55 * 60_000);
+    cleanups.push(() => clock.mockRestore());
+    const after = await serve(services, alone(server));
+    await waitUntil(() => listStored().join() === 'kept-value');
+    await after.close();
+    const restarted = await serve(services, alone(server));
+    cleanups.push(() => restarted.close());
+    expect(await restarted.users.entries()).toEqual([['bob', 'kept-value']]);
+  });
+});

@@ -1,0 +1,114 @@
+import { expect, test } from '@jest/globals';
+import { headers as createHeaders } from '@nats-io/transport-node';
+import { mergeMapState } from '../../../src/replication/gossip/crdts/map-state.ts';
+import { covers } from '../../../src/replication/gossip/crdts/replicated-log.ts';
+import {
+  lastWriterWins,
+  type MapLog,
+} from '../../../src/replication/gossip/crdts/replicated-values.ts';
+import { createLogExport } from '../../../src/replication/gossip/storage/log-export.ts';
+import { JetStream } from '../../../src/service/gossip/stream/jetstream.ts';
+import { StreamReader } from '../../../src/service/gossip/stream/stream-reader.ts';
+import { StreamWriter } from '../../../src/service/gossip/stream/stream-writer.ts';
+import { runs } from '../../support/runs.ts';
+import { createRandom } from './simulation/random.ts';
+import { SimulatedJetStream } from './simulation/simulated-jetstream.ts';
+
+const map = lastWriterWins<string>();
+
+/** Runs processes that append, post, compact, delete, and fail, with their requests in a random order. */
+async function run(seed: number, acceptsEveryCheckpoint = false) {
+  const random = createRandom(seed);
+  const server = Object.assign(new SimulatedJetStream('working'), { acceptsEveryCheckpoint });
+  server.messages = [];
+  async function pause() {
+    for (let turns = random.int(0, random.chance(0.05) ? 3000 : 20); turns > 0; turns--)
+      await undefined;
+  }
+
+  function createProcess(failureRate: number) {
+    async function request(subject: string, data: Buffer, { headers }: any) {
+      const handle = () => server.handle(subject, String(headers ?? ''), Buffer.from(data));
+      const response = pause().then(handle);
+      // A request that times out can still take effect later.
+      if (random.chance(failureRate)) throw new Error('timeout');
+      const body = await response.finally(pause);
+      return { json: () => body };
+    }
+    const publish = (subject: string, text: string) =>
+      server.handle(subject, '', Buffer.from(text));
+    const connection = { request, info: { jetstream: true, max_payload: 1600 } };
+    const stream = new JetStream({ cluster: 'test', connection, publish, createHeaders } as any);
+    const node = {
+      log: map.nothing as MapLog,
+      owner: { kind: 'map', valueType: 'map' },
+      logExport: createLogExport(map),
+      getLog: () => node.log,
+      merge: ({ state, ranges }: any) =>
+        void (node.log = state ? mergeMapState(node.log, state) : node.log.merge(ranges)),
+    };
+    const reader = new StreamReader(stream, node);
+    return { node, reader, writer: new StreamWriter(stream, node, reader) };
+  }
+
+  /** Each write has its own key, and every fourth one also deletes the previous key of its origin. */
+  const stored: Record<string, number> = {};
+  async function verify(): Promise<void> {
+    const [required, { node, reader }] = [{ ...stored }, createProcess(0)];
+    await reader.read();
+    if (!covers(node.log, required)) throw new Error('A new process lacks stored entries');
+    const expected = Object.entries(node.log.version()).flatMap(([origin, count]) =>
+      Array.from({ length: count }, (_, index) => index + 1)
+        .filter((number) => number % 4 !== 3 || number === count)
+        .map((number) => `${origin}/${number}`),
+    );
+    expect(Object.keys(node.log.values.toObject()).toSorted()).toEqual(expected.toSorted());
+  }
+
+  async function work(name: string): Promise<void> {
+    for (let life = 0; life < 3; life++) {
+      const [{ node, reader, writer }, origin] = [createProcess(1 / 100), `${name}:${life}`];
+      for (let upTo = 1; upTo <= 8; upTo++) {
+        const isLarge = random.chance(0.07);
+        const change = { [`${origin}/${upTo}`]: 'x'.repeat(isLarge ? 1200 : 20) };
+        if (upTo % 4 === 0) change[`${origin}/${upTo - 1}`] = undefined!;
+        const range = { origin, upTo, values: [map.entryOf(node.log, change, origin)!] };
+        node.log = node.log.merge([range]);
+        if (random.chance(0.1)) node.log = node.log.dropThrough(node.log.version());
+        if (reader.view && random.chance(0.5)) {
+          writer.post(range);
+          if (!isLarge && (stored[origin] ?? 0) === upTo - 1) stored[origin] = upTo;
+          continue;
+        }
+        try {
+          if (!reader.view || random.chance(0.3)) await reader.read();
+          await writer.append();
+          stored[origin] = upTo;
+          if (random.chance(0.3)) await writer.compact(() => true);
+          await writer.deleteReplaced(random.pick([0, Infinity]));
+        } catch (error) {
+          if ((error as Error).message !== 'timeout') throw error;
+        }
+        if (random.chance(0.25)) await verify();
+      }
+    }
+  }
+  await Promise.all(['a', 'b', 'c'].map(work));
+  await verify();
+  return server.checkpoints.rejected;
+}
+
+const seeds = Array.from({ length: runs(10, 500) }, (_, index) => index + 1);
+
+test('a stream keeps every stored entry while processes write checkpoints concurrently and fail', async () => {
+  let rejected = 0;
+  for (const seed of seeds) rejected += await run(seed);
+  expect(rejected).toBeGreaterThan(seeds.length);
+});
+
+test('a stream loses entries if the server accepts every checkpoint', async () => {
+  const runAll = async () => {
+    for (let seed = 1; seed <= 100; seed++) await run(seed, true);
+  };
+  await expect(runAll()).rejects.toThrow(/lacks stored entries|is damaged/);
+});
