@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { runs } from '../../../support/runs.ts';
-import { Build, SMALL_BATCHES } from './sandbox.ts';
+import { Build, SMALL_BATCHES, WITHOUT_COPIES } from './sandbox.ts';
 import { Scenario } from './scenario.ts';
 import { SERVER_FAULTS } from './simulated-nats.ts';
 
@@ -32,6 +32,12 @@ describe('gossip services under random faults, in simulated time', () => {
       'freeze',
       'throttle',
       'state transfer',
+      'kill a writer',
+      'kill every process',
+      'stop every process',
+      'purge the stream',
+      'remove the stream',
+      ...['absent', 'denied', 'down', 'full'].map((mode) => `JetStream ${mode}`),
     ];
     expect([...kinds, ...SERVER_FAULTS].filter((kind) => !steps.has(kind))).toEqual([]);
   });
@@ -48,11 +54,22 @@ test.each([
       ],
     ],
   ],
-  ['ready means data', [['.context.sources !== void 0', '.context.sources === null']]],
+  ['ready means data', [['state.context.sources !== void 0', 'false']]],
 ])('the generated test finds a bug that breaks "%s"', async (rule, edits) => {
   const build = new Build(undefined, [...SMALL_BATCHES, ...edits]);
   let isFound = false;
   for (let seed = 1; seed <= 25 && !isFound; seed++)
     isFound = (await Scenario.run(build, seed)).oracle.problems.has(rule);
+  expect(isFound).toBe(true);
+});
+
+test.each([
+  ['one kill loses no write', WITHOUT_COPIES],
+  ['the stream has every write', ['node.stream.load()', 'Promise.resolve()'] as const],
+])('its steps without an excuse find a bug that breaks "%s"', async (rule, edit) => {
+  const build = new Build(undefined, [...SMALL_BATCHES, edit]);
+  let isFound = false;
+  for (let seed = 1; seed <= 25 && !isFound; seed++)
+    isFound = (await Scenario.run(build, seed, { onlyLosses: true })).oracle.problems.has(rule);
   expect(isFound).toBe(true);
 });

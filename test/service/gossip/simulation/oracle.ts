@@ -87,6 +87,16 @@ export class Oracle {
    */
   recordEnd(ended: Observed, loss: 'excused' | 'unknown' | 'forbidden'): void {
     this.#running.delete(ended);
+    this.#recordLoss(loss);
+  }
+
+  /** Call this right after reading every process. A stop may have left its writes only in the stream. */
+  recordPurge(): void {
+    this.#unexplained.clear();
+    this.#recordLoss('excused');
+  }
+
+  #recordLoss(loss: 'excused' | 'unknown' | 'forbidden'): void {
     const holders = [...this.#disks, ...[...this.#running].map(({ facts }) => facts)];
     for (const fact of this.#required) {
       if (holders.some((facts) => facts.has(fact))) continue;

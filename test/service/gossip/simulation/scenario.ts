@@ -16,6 +16,9 @@ const DURATIONS_MS = [100, 2000, 6000, 32_000];
 /** A process that is impaired for less than this must be waited for. The margin is for sampling. */
 const BRIEF_MS = 700;
 
+/** The time in which the processes notice a dead peer, and route around it. */
+const NOTICE_MS = 30_000;
+
 interface Disk {
   dataDir: string;
   id: string;
@@ -57,6 +60,8 @@ export class Scenario {
   #members: Member[] = [];
   #nextKey = 0;
   #isWriting = true;
+  /** The time at which the last fault ends. */
+  #faultyUntil = 0;
   /** The last time at which a process was killed or was stopping, for each such process. */
   readonly #departures = new Map<Member, number>();
   /** The last time at which NATS rejected credentials, a permission, or a subscription. */
@@ -65,10 +70,14 @@ export class Scenario {
   private constructor(build: Build, seed: number) {
     const random = createRandom(-seed);
     this.#random = random;
-    this.#world = new World(build, { seed, maxPayload: random.pick([2048, 2 ** 20]) });
+    const maxPayload = random.pick([2048, 2 ** 20]);
+    const jetstream = random.pick(['absent', 'denied', 'working', 'working', 'working'] as const);
+    this.steps.add(`JetStream ${jetstream}`);
+    this.#world = new World(build, { seed, maxPayload, jetstream });
     this.#world.nats.onPublish = (_, data) =>
       data.includes('"mapState"') && this.steps.add('state transfer');
     this.#settings = {
+      hasJetStream: jetstream === 'working',
       isOpen: random.chance(0.7),
       diskShare: random.pick([0, 0, 0.4, 1]),
       maxSkewMs: random.pick([0, 0, 2000, 3.6e6]),
@@ -76,10 +85,10 @@ export class Scenario {
     };
   }
 
-  static async run(build: Build, seed: number): Promise<Scenario> {
+  static async run(build: Build, seed: number, { onlyLosses = false } = {}): Promise<Scenario> {
     const scenario = new Scenario(build, seed);
     try {
-      await scenario.#run();
+      await scenario.#run(onlyLosses);
     } catch (error) {
       scenario.oracle.report('the scenario completes', (error as Error).stack!);
     } finally {
@@ -89,13 +98,14 @@ export class Scenario {
     return scenario;
   }
 
-  async #run(): Promise<void> {
+  async #run(onlyLosses: boolean): Promise<void> {
     const random = this.#random;
     for (let count = random.int(1, 3); count > 0; count--) {
       this.#join();
       await this.#pass(400);
     }
     for (let count = 0; count < 100; count++) await this.#pass(5);
+    if (onlyLosses) return this.#killWriter().then(() => this.#loseEveryProcess());
     const steps = this.#listSteps().filter((_, index) => index < 4 || random.chance(0.7));
     for (let count = random.int(10, 25); count > 0; count--) {
       await random.pick(steps)();
@@ -122,6 +132,15 @@ export class Scenario {
           () => nats.recover(),
         );
     };
+    const failJetStream = () => {
+      const mode = this.#random.pick(['down', 'full'] as const);
+      if (nats.jetstream.mode === 'working')
+        this.#inject(
+          `JetStream ${mode}`,
+          () => (nats.jetstream.mode = mode),
+          () => (nats.jetstream.mode = 'working'),
+        );
+    };
     return [
       () => this.#join(),
       () => [this.#join(), this.#join()],
@@ -138,6 +157,9 @@ export class Scenario {
         this.#write(member);
         this.#stop(member);
       }),
+      failJetStream,
+      () => this.#purge(),
+      () => (this.#random.chance(0.5) ? this.#killWriter() : this.#loseEveryProcess()),
       withTarget((member) => this.#overwrite(member)),
       withTarget(({ process }) =>
         this.#inject(
@@ -183,7 +205,9 @@ export class Scenario {
     this.#note(fault);
     begin();
     this.#observeFaults();
-    this.#world.scheduler.after(this.#random.pick(DURATIONS_MS), () => {
+    const durationMs = this.#random.pick(DURATIONS_MS);
+    this.#faultyUntil = Math.max(this.#faultyUntil, this.#time + durationMs);
+    this.#world.scheduler.after(durationMs, () => {
       this.#note(`end of ${fault}`);
       this.#observeFaults();
       end();
@@ -263,6 +287,81 @@ export class Scenario {
     this.#note(`kill ${member.process.name}`);
     member.process.kill();
     await this.#recordEnd(member, true);
+  }
+
+  async #purge(): Promise<void> {
+    const { jetstream } = this.#world.nats;
+    if (!jetstream.messages) return;
+    for (const member of this.#listReadable()) await this.#read(member);
+    const action = this.#random.pick(['purge', 'remove'] as const);
+    this.#note(`${action} the stream`);
+    this.#faultyUntil = Math.max(this.#faultyUntil, this.#time);
+    jetstream[action]();
+    this.oracle.recordPurge();
+  }
+
+  /** Waits until every fault and departure has been noticed. Returns whether a stream has all data. */
+  async #calmDown(): Promise<boolean> {
+    this.#isWriting = false;
+    const getEnd = () => Math.max(this.#faultyUntil, ...this.#departures.values()) + NOTICE_MS;
+    do await this.#pass(10_000);
+    while (this.#time < getEnd());
+    await this.#converge();
+    for (const member of this.#members) await this.#read(member);
+    this.#isWriting = true;
+    return this.#world.nats.jetstream.messages !== undefined;
+  }
+
+  /** Kills a process right after its last acknowledgment. Nothing excuses a loss. */
+  async #killWriter(): Promise<void> {
+    const hasStream = await this.#calmDown();
+    const writer = this.#random.pick(this.#members);
+    if (!writer || (this.#members.length === 1 && !hasStream)) return;
+    for (let count = 0; count < 3; count++) {
+      const key = `u${this.#nextKey++}`;
+      await writer.process.put({ [key]: 'x' });
+      this.oracle.recordAcknowledgment(writer.observed, key);
+    }
+    this.#note(`kill a writer ${writer.process.name}`);
+    writer.process.kill();
+    await this.#forget([writer]);
+  }
+
+  async #loseEveryProcess(): Promise<void> {
+    if (!(await this.#calmDown())) return;
+    const isGraceful = this.#random.chance(0.5);
+    this.#note(`${isGraceful ? 'stop' : 'kill'} every process`);
+    for (const { process, observed } of isGraceful ? this.#members : []) {
+      const key = `u${this.#nextKey++}`;
+      await process.put({ [key]: 'x' });
+      this.oracle.recordAcknowledgment(observed, key);
+    }
+    const ends = this.#members.map(({ process }) => (isGraceful ? process.stop() : process.kill()));
+    await this.#world.scheduler.settle(Promise.all(ends));
+    await this.#forget(this.#members);
+  }
+
+  /** Requires the facts of processes that have ended from the others, or else from a new one. */
+  async #forget(ended: Member[]): Promise<void> {
+    this.#members = this.#members.filter((member) => !ended.includes(member));
+    // A data directory may have the only copy of a killed writer's last writes.
+    const facts = ended.flatMap(({ observed, disk }) =>
+      disk && ended.length === 1 ? [] : [...observed.facts],
+    );
+    for (const member of ended) {
+      this.#departures.set(member, this.#time);
+      this.oracle.recordEnd(member.observed, 'unknown');
+    }
+    await this.#world.run(100);
+    const isNew = this.#members.length === 0;
+    if (isNew) this.#join();
+    const [heir] = this.#members as [Member];
+    if (isNew) await this.#world.scheduler.settle(heir.process.started, 600_000);
+    else await this.#pass(NOTICE_MS);
+    await this.#read(heir);
+    const missing = facts.filter((fact) => !heir.observed.facts.has(fact));
+    const rule = isNew ? 'the stream has every write' : 'one kill loses no write';
+    if (missing.length > 0) this.oracle.report(rule, `${heir.process.name} lacks ${missing}`);
   }
 
   /** Overwrites one key until the map drops its history, so that a new process needs a state. */
@@ -405,20 +504,24 @@ export class Scenario {
     this.#note('heal');
     for (const disk of this.#listFreeDisks()) this.#join(disk);
     if (this.#members.length === 0) this.#join();
-    // On a narrow link, several transfers of a long history take minutes.
-    for (let count = 0; count < 60; count++) {
+    await this.#pass(10_000);
+    await this.#converge();
+  }
+
+  /** On a narrow link, several transfers of a long history take minutes. */
+  async #converge(): Promise<void> {
+    for (let count = 0; count < 60 && !(await this.#hasConverged()); count++)
       await this.#pass(10_000);
-      if (await this.#hasConverged()) break;
-    }
   }
 
   async #hasConverged(): Promise<boolean> {
     const maps = new Set<string>();
     for (const { process } of this.#members) {
       if (!(await process.isReady())) return false;
+      if ((await process.getStatus()).gossip.unstoredEntries > 0) return false;
       maps.add((await process.readKeys()).toSorted().join());
     }
-    return maps.size === 1;
+    return maps.size <= 1;
   }
 
   async #checkEnd(): Promise<void> {
@@ -437,9 +540,11 @@ export class Scenario {
       if ((await process.getMetric('nats_disconnected')) !== 0)
         oracle.report('every outage ends', process.name);
     }
-    if (!(await this.#hasConverged())) oracle.report('processes converge', 'the maps differ');
+    if (!(await this.#hasConverged()))
+      oracle.report('processes converge', 'the maps differ, or the stream lacks entries');
     for (const { name, logs } of this.#world.processes)
       for (const { text } of logs.filter(({ level }) => level === 'error'))
-        oracle.report('nothing logs an error', `${name}: ${text}`);
+        if (!(this.#settings.hasJetStream && text.includes('Cannot use the JetStream stream')))
+          oracle.report('nothing logs an error', `${name}: ${text}`);
   }
 }
