@@ -2,7 +2,7 @@
 // Requires nats-server.
 import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -23,6 +23,14 @@ const CONTROL = 'NATS KV';
 const folder = mkdtempSync(join(tmpdir(), 'shared-state-'));
 const children = [];
 
+/** Returns the CPU time of some processes in milliseconds, with all of their threads. Linux only. */
+function readCpuMs(pids) {
+  const files = pids.flatMap((pid) =>
+    readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/schedstat`),
+  );
+  return files.reduce((sum, file) => sum + parseInt(readFileSync(file, 'utf8')) / 1e6, 0);
+}
+
 async function startNats(port = -1) {
   const args = ['-a', '127.0.0.1', '-p', String(port), '-js', '-sd', folder];
   const child = spawn('nats-server', args, { stdio: ['ignore', 'ignore', 'pipe'] });
@@ -37,7 +45,7 @@ async function startNats(port = -1) {
 }
 
 /** Starts three processes. For gossip, the first is the hub, so each measured write takes two hops. */
-async function startCluster(options) {
+async function startCluster(options, server) {
   const withId = (id) => (options.isKv ? options : { ...options, id });
   const startPeer = async (id) => {
     const child = fork(join(import.meta.dirname, 'stores.mjs'), [JSON.stringify(withId(id))]);
@@ -45,7 +53,7 @@ async function startCluster(options) {
     await once(child, 'message');
     return child;
   };
-  await startPeer('first');
+  const first = await startPeer('first');
   const watcher = await startPeer('watcher');
   const store = await openStore(withId('writer'));
   const sightings = [];
@@ -53,6 +61,14 @@ async function startCluster(options) {
   let count = 0;
   return {
     ...store,
+    /** Returns the CPU time per write of the three processes and the server, including replication. */
+    async measureCpu(writes, work) {
+      const pids = [process.pid, first.pid, watcher.pid, server.child.pid];
+      const before = readCpuMs(pids);
+      const times = await work();
+      await delay(PAUSE_MS);
+      return [times, [(readCpuMs(pids) - before) / writes]];
+    },
     /** Writes the next number. Returns a function that waits until the watcher has seen it. */
     async send() {
       const [number, sentAt] = [++count, now()];
@@ -92,11 +108,15 @@ async function measureDelay(cluster, { writes, intervalMs }) {
 }
 
 async function measure(cluster) {
-  const write = await measureLatency((key) => cluster.put(key, VALUE));
-  await delay(PAUSE_MS);
+  const [write, writeCpu] = await cluster.measureCpu(OPERATIONS, () =>
+    measureLatency((key) => cluster.put(key, VALUE)),
+  );
   const read = await measureLatency(cluster.get);
   const single = await measureDelay(cluster, SINGLE);
-  return { read, write, single, stream: await measureDelay(cluster, STREAM) };
+  const [stream, streamCpu] = await cluster.measureCpu(STREAM.writes, () =>
+    measureDelay(cluster, STREAM),
+  );
+  return { read, write, single, stream, writeCpu, streamCpu };
 }
 
 /** Kills the server, and returns a table row for each cluster. */
@@ -129,6 +149,8 @@ const titles = {
   write: 'write',
   single: 'until a watcher sees a single write',
   stream: `until a watcher sees a write, with one every ${STREAM.intervalMs} ms`,
+  writeCpu: 'total CPU time per sequential write',
+  streamCpu: `total CPU time per write, with one every ${STREAM.intervalMs} ms`,
 };
 
 try {
@@ -136,7 +158,7 @@ try {
   const clusters = [];
   for (const [name, options] of Object.entries(setups)) {
     const location = { nats: server.url, cluster: `bench${clusters.length}` };
-    clusters.push([name, await startCluster({ ...options, ...location })]);
+    clusters.push([name, await startCluster({ ...options, ...location }, server)]);
   }
   const measurements = clusters.map(([name, cluster]) => [name, () => measure(cluster)]);
   const results = await alternate(Object.fromEntries(measurements), ROUNDS);
