@@ -304,7 +304,7 @@ export const featureExamples: Record<string, FeatureExample> = {
               log('went'),
               ({ event }) => note(`after ${event.type}`),
               enqueueActions(({ enqueue }) => {
-                enqueue(() => note('enqueued'));
+                enqueue({ type: 'greet', params: { name: 'enqueued' } });
                 enqueue('count');
               }),
             ],

@@ -32,12 +32,7 @@ export const values: Record<string, unknown> = {
   'a sparse array': Object.assign(Array(3), { 1: 'tea' }),
   'a huge sparse array': Object.assign([], { 999_999_999: 1 }),
   'a shared object': { items: [tea, { name: 'milk' }], chosen: tea },
-  'an object shared by several containers': [
-    tea,
-    new Map([[tea, [tea]]]),
-    new Set([tea]),
-    new Error('no', { cause: tea }),
-  ],
+  'an object shared by several containers': [tea, new Map([[tea, [tea]]]), new Set([tea])],
   'a shared empty array': { items: emptyArray, others: emptyArray },
   'a shared date': [time, { time }],
   'a cyclic object': makeCyclic({ name: 'a' } as object, (object) =>

@@ -74,11 +74,7 @@ function findActor(to: string, { context, self, system }: Args): AnyActorRef | u
   }
 }
 
-function runCustomAction(
-  args: Args,
-  { kind, to, event: type }: ActionSpec,
-  isPersisted = true,
-): void {
+function runCustomAction(args: Args, { kind, to, event: type }: ActionSpec): void {
   const { context, event } = args;
   const world = getWorld(context);
   world.runEffect(() => {
@@ -88,7 +84,7 @@ function runCustomAction(
       `${context.path} acted on ${describeEvent(event)} at ${context.count} and saw ${seen}`,
     );
     if (kind === 'refSend' && target) world.send(() => target.send({ type, value: context.count }));
-  }, isPersisted);
+  }, true);
 }
 
 const createChildInput =
@@ -136,9 +132,7 @@ function buildAction(spec: ActionSpec, slots: StateSpec['slots'] = {}): unknown 
     case 'refSend':
       if (!style) return { type: 'custom', params: spec };
       if (style === 'inline') return (args: Args) => runCustomAction(args, spec);
-      return enqueueActions(({ enqueue }: any) =>
-        enqueue((args: Args) => runCustomAction(args, spec, false)),
-      );
+      return enqueueActions(({ enqueue }: any) => enqueue({ type: 'custom', params: spec }));
     default:
       return enqueueActions(({ enqueue, context, system }: Args & { enqueue: any }) => {
         if (!slots[slot] || context.spawnCount >= MAX_SPAWNS) return;

@@ -1,6 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Inbox } from '../../../../src/service/actors/host/turns/inbox.ts';
 import { ActorInterceptor } from '../../../../src/service/actors/system/actor-interceptor.ts';
+import { DataIsolation } from '../../../../src/service/actors/system/data-isolation.ts';
 import { CommittedState } from '../../../../src/service/actors/system/effects/committed-state.ts';
 import { EffectQueue } from '../../../../src/service/actors/system/effects/effect-queue.ts';
 import { ActorTimerScheduler } from '../../../../src/service/actors/system/effects/timer-scheduler.ts';
@@ -33,10 +34,13 @@ test.each<[string, () => unknown]>([
   ],
   [
     'shares the initial context between actors',
-    () =>
+    () => {
       jest
-        .spyOn(ActorInterceptor.prototype, 'copyLiteralContext')
-        .mockImplementation((context) => context),
+        .spyOn(ActorInterceptor.prototype, 'copyInitialContext')
+        .mockImplementation((_, context) => context);
+      for (const name of ['beginStep', 'endStep'] as const)
+        jest.spyOn(DataIsolation.prototype, name).mockReturnValue();
+    },
   ],
   [
     'records no transitions',

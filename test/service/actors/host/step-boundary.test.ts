@@ -41,7 +41,7 @@ test.each([
   expect(fixture.view('1').context).toEqual({ current: 'a', jobs: ['b'] });
 });
 
-const SOLD_OUT = { reason: 'sold out' };
+const SOLD_OUT = Object.freeze({ reason: 'sold out' });
 
 test.each<[string, object, (output: any) => unknown, unknown]>([
   ['array', ['a', 'b', 'c'], (jobs) => jobs.shift(), 'a'],

@@ -1,6 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
 import { createMachine } from 'xstate';
-import { WATCH_MS } from '../../../../src/service/actors/host/crash-loops/restart-records.ts';
 import { ActorHostFixture, createDeferred } from '../../../support/actors/actor-host-fixture.ts';
 import cart from '../../../support/actors/cart.ts';
 import { useServices } from '../../../support/actors/use-services.ts';
@@ -42,21 +41,18 @@ test.each(['cached', 'evicted'])(
   },
 );
 
-test.each(['finishes', 'hangs'])(
-  'an actor that expired during downtime is deleted after its restarted final action %s',
-  async (outcome) => {
-    const rerun = createDeferred<void>();
-    const entry = jest.fn(() => rerun.promise).mockReturnValueOnce(new Promise(() => {}));
-    const done = { type: 'final', entry: () => entry() } as const;
-    const fixture = new ActorHostFixture(createMachine({ initial: 'done', states: { done } }));
-    await fixture.start('1');
-    fixture.stall(48 * 3600 * 1000);
-    fixture.restart();
-    await fixture.pass(1000);
-    expect(entry).toHaveBeenCalledTimes(2);
-    expect(fixture.view('1').status).toBe('done');
-    if (outcome === 'finishes') rerun.resolve();
-    await fixture.pass(outcome === 'finishes' ? 0 : WATCH_MS);
-    expect(fixture.disk.size).toBe(0);
-  },
-);
+test('an actor that expired during downtime is deleted after its restarted final action finishes', async () => {
+  const rerun = createDeferred<void>();
+  const entry = jest.fn(() => rerun.promise).mockReturnValueOnce(new Promise(() => {}));
+  const done = { type: 'final', entry: () => entry() } as const;
+  const fixture = new ActorHostFixture(createMachine({ initial: 'done', states: { done } }));
+  await fixture.start('1');
+  fixture.stall(48 * 3600 * 1000);
+  fixture.restart();
+  await fixture.pass(1000);
+  expect(entry).toHaveBeenCalledTimes(2);
+  expect(fixture.view('1').status).toBe('done');
+  rerun.resolve();
+  await fixture.pass(0);
+  expect(fixture.disk.size).toBe(0);
+});

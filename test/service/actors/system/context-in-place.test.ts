@@ -1,65 +1,135 @@
-import { describe, expect, test } from '@jest/globals';
-import { assign, createMachine, enqueueActions } from 'xstate';
-import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
+import { expect, test } from '@jest/globals';
+import {
+  assign,
+  createMachine,
+  fromCallback,
+  fromPromise,
+  raise,
+  sendParent,
+  sendTo,
+} from 'xstate';
+import {
+  ActorHostFixture,
+  createDeferred,
+  flushPromises,
+} from '../../../support/actors/actor-host-fixture.ts';
 
-const push = assign(({ context, event }: any) => {
-  context.players.push(event.name);
-  return {};
+const spend = ({ context }: any) => void context.cards--;
+
+async function startGame(play: object) {
+  const games = new ActorHostFixture(
+    createMachine({ context: { cards: 9, due: new Date(NaN) }, on: { play } } as never),
+  );
+  await games.start('1');
+  return games;
+}
+
+test.each<[string, (args: any, params: any) => unknown, string]>([
+  ['the context', spend, 'error'],
+  ['the context later', (args) => Promise.resolve().then(() => spend(args)), 'error'],
+  ['its event', ({ context, event }) => (event.cards = context.cards), 'active'],
+])('after an action changes %s in place, the context is unchanged', async (_, actions, status) => {
+  const games = await startGame({ actions });
+  await games.send('1', { type: 'play' });
+  expect(games.view('1')).toMatchObject({ status, context: { cards: 9 } });
 });
 
-describe('a change to the context in place', () => {
-  const spend = ({ context }: any) => void context.cards--;
-  const createGame = (play: object) =>
-    new ActorHostFixture(
-      createMachine({ context: { cards: 1000, players: [] }, on: { play } } as never, {
-        actions: { spend },
-      }),
-    );
-
-  test.each<[string, object, string]>([
-    ['a named action', { actions: 'spend' }, 'actions.spend'],
-    ['an inline action', { actions: (args: object) => spend(args) }, 'on.play.actions'],
-    [
-      'an async action',
-      { actions: (args: object) => flushPromises().then(() => spend(args)) },
-      'on.play.actions',
-    ],
-    [
-      'an enqueued action',
-      { actions: enqueueActions(({ enqueue }) => enqueue((args) => spend(args))) },
-      '"play"',
-    ],
-    [
-      'a guard that passes',
-      { guard: (args: object) => !spend(args) as boolean, actions: () => {} },
-      '"play"',
-    ],
-    ['a guard that fails', { guard: spend, actions: () => {} }, '"play"'],
-  ])('in %s logs one warning that names it', async (_, play, name) => {
-    const games = createGame(play);
-    for (const id of ['1', '2']) {
-      await games.start(id);
-      await games.send(id, { type: 'play' });
-      await flushPromises();
-      expect(games.logs).toEqual([expect.stringContaining(name)]);
-      games.restart();
-    }
-    expect(games.logs[0]).toContain('Use assign()');
-    expect(games.view('1').status).toBe('active');
+test("a guard's change in place is stored with its transition, or rejects an unhandled event", async () => {
+  const games = await startGame({
+    guard: (args: any) => spend(args) ?? args.event.wins,
+    actions: assign({}),
   });
+  await expect(games.send('1', { type: 'play' })).rejects.toThrow('A guard changed the context');
+  await games.send('1', { type: 'play', wins: true } as never);
+  expect(games.view('1').context).toEqual({ cards: 8, due: null });
+});
 
-  test('is found by sampling if it starts late', async () => {
-    let runs = 0;
-    const games = createGame({ actions: (args: object) => ++runs > 50 && spend(args) });
-    for (let count = 0; count < 300; count++) await games.send('1', { type: 'play' });
-    expect(games.logs).toHaveLength(1);
-  });
+const input = ({ context }: any) => ({ item: context.items[0] });
+const remove = {
+  actions: assign(({ context, event }: any) => ({
+    items: context.items.filter((item: object) => item !== (event.output ?? event).item),
+  })),
+};
+let shipping = createDeferred<void>();
+const ship = (send: (event: any) => void, item: object) =>
+  void shipping.promise.then(() => send({ type: 'shipped', item }));
+const report = sendParent(({ context }: any) => ({ type: 'shipped', item: context.item }));
+const routes = {
+  'a promise': {
+    invoke: {
+      src: fromPromise((args) => shipping.promise.then(() => args.input)),
+      input,
+      onDone: remove,
+    },
+  },
+  'a callback': {
+    invoke: { src: fromCallback((args: any) => ship(args.sendBack, args.input.item)), input },
+  },
+  'a delayed event': {
+    entry: raise((args) => ({ type: 'shipped', ...input(args) }), { delay: 5 }),
+  },
+  'a child machine': {
+    invoke: {
+      src: createMachine({ context: (args: any) => args.input, after: { 5: { actions: report } } }),
+      input,
+    },
+  },
+  'an action': {
+    entry: ({ context, self }: any) =>
+      shipping.promise.then(() => self.send({ type: 'shipped', item: context.items[0] })),
+  },
+  'an event to a callback': {
+    invoke: {
+      id: 'worker',
+      src: fromCallback(({ receive, sendBack }) =>
+        receive(({ item }: any) => ship(sendBack, item)),
+      ),
+    },
+    entry: sendTo('worker', (args) => ({ type: 'ship', ...input(args) })),
+  },
+};
 
-  test('inside assign logs nothing, even while an async action is running', async () => {
-    const wait = async () => void (await flushPromises(), await flushPromises());
-    const games = createGame({ actions: [push, wait] });
-    await Promise.all([1, 2, 3].map(() => games.send('1', { type: 'play' })));
-    await wait();
-    expect(games.logs).toEqual([]);
+test.each([
+  ...Object.keys(routes).map((route) => [route, 'another step']),
+  ...Object.keys(routes)
+    .slice(0, 5)
+    .map((route) => [route, 'a restart']),
+  ...Object.keys(routes)
+    .slice(0, 4)
+    .map((route) => [route, 'an eviction']),
+])("an actor's object keeps its identity through %s and %s", async (route, incident) => {
+  shipping = createDeferred();
+  const context = () => ({ items: [{ name: 'tea' }, { name: 'tea' }] });
+  const on = { shipped: remove, touch: { actions: assign({}) } };
+  const orders = new ActorHostFixture(
+    createMachine({ context, on, ...routes[route as 'an action'] } as never),
+  );
+  await orders.start('1');
+  if (incident === 'a restart') orders.restart();
+  if (incident === 'an eviction') orders.host.evict('1', Infinity);
+  await orders.send('1', { type: 'touch' });
+  shipping.resolve();
+  await orders.pass(5);
+  expect(orders.view('1').context).toEqual({ items: [{ name: 'tea' }] });
+});
+
+test("a callback's reply doesn't overtake its earlier event", async () => {
+  let send = (_type: string) => {};
+  const src = fromCallback(({ sendBack, receive }) => {
+    send = (type) => sendBack({ type });
+    receive(() => send('R'));
   });
+  const note = assign(({ context, event }: any) => ({ seen: context.seen + event.type }));
+  const on = { A: { actions: [note, sendTo('feed', { type: 'ask' })] }, '*': { actions: note } };
+  const feeds = new ActorHostFixture(
+    createMachine({ context: { seen: '' }, invoke: { id: 'feed', src }, on } as never),
+  );
+  await feeds.start('1');
+  const unblock = feeds.blockWrites();
+  send('A');
+  await flushPromises();
+  send('B');
+  unblock();
+  await flushPromises();
+  expect(feeds.view('1').context).toEqual({ seen: 'ABR' });
 });

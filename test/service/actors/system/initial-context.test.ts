@@ -79,10 +79,10 @@ describe('a new actor gets its own initial context', () => {
     expect(stored.logic).toBe(context.logic);
   });
 
-  const [free, frozen] = [{ limits: [1] }, Object.freeze({ limits: Object.freeze([1]) })];
+  const frozen = Object.freeze({ limits: Object.freeze([1]) });
 
   test.each([
-    ['the result of a factory', () => ({ plan: free }), free],
+    ['a deeply frozen object from a factory', () => ({ plan: frozen }), frozen],
     ['a deeply frozen object', { plan: frozen }, frozen],
   ])('but %s keeps its identity', async (_, context, plan) => {
     const guard = (args: any) => args.context.plan === plan;

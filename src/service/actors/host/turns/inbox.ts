@@ -12,6 +12,8 @@ interface InboxStep {
 /** What an actor's side effects reported and the actor must process before its next operation. */
 export class Inbox {
   #steps: InboxStep[] = [];
+  /** The invocations that have added an event. Cleared when every event has been processed. */
+  readonly senders = new Set<object>();
 
   get isEmpty(): boolean {
     return this.#steps.length === 0;
@@ -61,11 +63,14 @@ export class Inbox {
  *
  * XState processes an event before `send` returns. So an event that is sent while the effects of a
  * commit are starting joins the turn of that commit. An event that is sent later, such as from a
- * timer, waits behind the operations that are already queued.
+ * timer, waits behind the operations that are already queued. No event overtakes an earlier event of
+ * the same invocation.
  */
 export class InboxRouter {
   /** The inbox that takes an actor's events until the running synchronous code ends, by actor ID. */
   readonly #open = new Map<string, Inbox>();
+  /** The inbox of each invocation's latest event. */
+  readonly #latest = new WeakMap<object, Inbox>();
   /** Queues a turn for an inbox. */
   readonly enqueue: (id: string, inbox: Inbox) => void;
 
@@ -83,10 +88,16 @@ export class InboxRouter {
     }
   }
 
-  addEvent(id: string, effectEvent: EffectEvent): void {
+  addEvent(id: string, effectEvent: EffectEvent, sender: object = {}): void {
     // Each promise settles in a separate microtask.
     if (effectEvent.event.type.startsWith('xstate.promise.')) this.#open.delete(id);
-    this.#add(id, (inbox) => inbox.addEvent(effectEvent));
+    const latest = this.#latest.get(sender);
+    if (this.#open.has(id) && latest?.senders.has(sender)) return latest.addEvent(effectEvent);
+    this.#add(id, (inbox) => {
+      this.#latest.set(sender, inbox);
+      inbox.senders.add(sender);
+      inbox.addEvent(effectEvent);
+    });
   }
 
   addCompletedTask(id: string, task: string): void {

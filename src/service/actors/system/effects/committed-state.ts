@@ -1,5 +1,6 @@
 import type { AnyActorRef, AnyEventObject, AnyMachineSnapshot, Subscription } from 'xstate';
 import { bindErrorBoundary } from '../../../../node/runtime/error-boundary.ts';
+import { copyData } from '../../values/copy-data.ts';
 
 /** The callbacks of one call to `subscribe` or `on`. */
 export interface Subscriber {
@@ -97,7 +98,7 @@ export class CommittedState {
           .map(
             ([subscriber, notify]) =>
               () =>
-                notify(() => subscriber.handle?.(notice.value)),
+                notify(() => subscriber.handle?.(copyData(notice.value))),
           ),
       );
     }
@@ -108,7 +109,7 @@ export class CommittedState {
     const call = (subscriber: Subscriber) =>
       notice.kind === 'complete'
         ? subscriber.complete?.()
-        : subscriber[notice.kind]?.(notice.value);
+        : subscriber[notice.kind]?.(copyData(notice.value));
     return subscribers.map(
       ([subscriber, notify]) =>
         () =>

@@ -26,8 +26,8 @@ let injectedBug: Bug = {};
 
 // Each module must be replaced before another module imports it.
 for (const file of [
+  'values/copy-data.ts',
   'system/system-actor.ts',
-  'host/step-boundary.ts',
   'migration/snapshot/resolve-states.ts',
   'migration/snapshot/inline-code.ts',
 ]) {
@@ -86,19 +86,12 @@ test(
 
 test.each<[string, Bug]>([
   ['runs the children of a failed actor', { isSuspended: () => false }],
-  [
-    'responds with the live context',
-    {
-      toResponseView: (_, { status, context: { count, jobs, tree } }) => ({
-        status,
-        context: { count, jobs, tree },
-      }),
-    },
-  ],
-  ['keeps emitted events by reference', { detach: (events) => events }],
-  ['repeats a command with its changed event', { copyPayload: ({ event }) => event }],
+  ['shares its data with the machine', { copyData: (value) => value, copyTree: (value) => value }],
   ["doesn't rename the state of an ended child", { renamePastState: (value) => value }],
-  ["doesn't rename an interrupted action", { migrateConfigPath: (path) => path }],
+  [
+    'discards an interrupted action',
+    { migrateConfigPath: (path) => (path.includes('.actions.') ? null : path) },
+  ],
 ])(
   'the comparison detects a host that %s',
   async (_, bug) => {
@@ -125,7 +118,7 @@ describeOnPostgres('on PostgreSQL', () => {
   test(
     "the comparison detects a host that repeats a step with a promise's changed result",
     async () => {
-      injectedBug = { preserveEvent: (event) => () => event };
+      injectedBug = { copyData: (value) => value };
       expect(await findDifferences(postgres, 1, 25, 1)).toEqual(ONE_MISMATCH);
     },
     TIMEOUT_MS,

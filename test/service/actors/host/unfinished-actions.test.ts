@@ -1,0 +1,59 @@
+import { expect, jest, test } from '@jest/globals';
+import { createMachine, enqueueActions, fromPromise } from 'xstate';
+import { ActorHostFixture, createDeferred } from '../../../support/actors/actor-host-fixture.ts';
+
+const hang = () => new Promise(() => {});
+
+test('retention deletes an actor only after its last action has finished', async () => {
+  const { promise, resolve } = createDeferred<void>();
+  const done = { type: 'final', entry: () => promise } as const;
+  const jobs = new ActorHostFixture(createMachine({ initial: 'done', states: { done } }));
+  jobs.retentionMs = 1000;
+  jobs.restart();
+  await jobs.start('1');
+  await jobs.pass(1_000_000);
+  expect(jobs.disk.size).toBe(1);
+  resolve();
+  await jobs.pass(0);
+  expect(jobs.disk.size).toBe(0);
+});
+
+test('an event whose step enqueues an inline function is rejected', async () => {
+  const mail = jest.fn();
+  const pay = { actions: enqueueActions(({ enqueue }) => enqueue(mail)) };
+  const orders = new ActorHostFixture(createMachine({ on: { pay } }));
+  await expect(orders.send('1', { type: 'pay' })).rejects.toThrow('Name it in setup');
+  expect([orders.disk.size, mail.mock.calls]).toEqual([0, []]);
+});
+
+class Money {
+  cents = 900;
+  toJSON() {
+    return '9.00';
+  }
+}
+
+test.each<[string, (output: any) => unknown, unknown[], string]>([
+  ['its public data', ({ total }) => total.cents, [900, 900], 'active'],
+  ['its JSON', ({ total }) => JSON.stringify(total), ['"9.00"'], 'error'],
+  ['a method in a map', ({ lines }) => lines.get('tea').toJSON(), ['9.00'], 'error'],
+])('a restarted action that reads %s of an instance', async (_, read, expected, status) => {
+  const seen: unknown[] = [];
+  const src = fromPromise(async () => ({
+    total: new Money(),
+    lines: new Map([['tea', new Money()]]),
+  }));
+  const actions = async ({ event }: any) => {
+    try {
+      seen.push(read(event.output));
+    } catch {
+      return; // Catching the error must not hide the loss.
+    }
+    await hang();
+  };
+  const orders = new ActorHostFixture(createMachine({ invoke: { src, onDone: { actions } } }));
+  await orders.start('1');
+  orders.restart();
+  await orders.pass(0);
+  expect([seen, orders.view('1').status]).toEqual([expected, status]);
+});
