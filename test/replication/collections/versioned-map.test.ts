@@ -48,6 +48,25 @@ function applyChanges(changeList: readonly Change[]) {
 }
 
 describe('VersionedMap', () => {
+  it('visits every entry that is new since any other version', () => {
+    fc.assert(
+      fc.property(changes, fc.nat(), (changeList, pick) => {
+        const { maps, twins } = applyChanges(changeList);
+        const older = pick % maps.length;
+        for (const [index, map] of maps.entries()) {
+          const visited = new Map();
+          map.forEachNew(
+            maps[older]!,
+            (key, value) => value !== undefined && visited.set(key, value),
+          );
+          const isMissed = ([key, value]: [Key, number]) =>
+            twins[older]!.get(key) !== value && visited.get(key) !== value;
+          expect([...twins[index]!].filter(isMissed)).toEqual([]);
+        }
+      }),
+    );
+  });
+
   it('leaves every earlier version unchanged when any version is modified', () => {
     fc.assert(
       fc.property(changes, (changeList) => {
