@@ -84,6 +84,16 @@ it('a node stops at an entry whose migration it is missing', () => {
     expect(() => restore({ records: [{ after: 0, entries }] })).toThrow('migration to version 2');
 });
 
+it("a leader stops instead of raising the version without a follower's migration", () => {
+  let services: Record<string, ServiceNode> = { n0: previous, n1: previous, n2: previous };
+  const { scenario, play } = startElectedCluster((id) => parseNodeArguments(services[id]!, []));
+  services = { n0: withoutPrevious, n1: toCents, n2: toCents };
+  play('restart n0', 'restart n1', 'restart n2', 'settle');
+  const lines = campaign('n0', 'n1', 'n2').flatMap((step) => scenario.step(step));
+  expect(lines.join()).toMatch(/n0 stops.*missing the migration to version 2/);
+  expect(scenario.stateOf('n1')!.applied.versions.service).toBe(1);
+});
+
 it.each([null, false])('`migrate: %s` gives the leader no migration to announce', (migrate) => {
   const { service } = defineStore(initial, put, { version: 2, migrate } as never);
   expect(service.migratesFrom).toBeUndefined();
