@@ -1,4 +1,4 @@
-import { callHandler, discardPromise } from './call-handler.ts';
+import { discardPromise } from './call-handler.ts';
 
 /*
  * Outside of strict mode, JavaScript ignores a write to a frozen object, so a handler's request would
@@ -11,37 +11,52 @@ type AnyFunction = (...args: any[]) => unknown;
 /** Matches a function that reads an argument before its body starts, such as `(map, { key }) => …`. */
 const DESTRUCTURES = /^[\w$ ]*\((?:\s*[\w$]+\s*,){0,2}\s*\{\s*[\w$]/;
 
-/** Lists the functions that led to the running function `callee`, up to the first one in strict mode. */
-function listSloppyCallers(callee: AnyFunction): unknown[] {
+/** Ends a probe that loops. */
+const MAX_PROBED_USES = 100;
+
+/** Returns the frames of an error that `getError` creates or catches. */
+function getFrames(getError: () => unknown): NodeJS.CallSite[] {
   const { prepareStackTrace } = Error;
-  const holder: { stack?: unknown } = {};
-  // The top-level code of a script has no function, but it has a `this`.
-  const list = (_: Error, frames: NodeJS.CallSite[]) => {
-    const callers = frames.map((frame) => frame.getFunction() ?? frame.getThis());
-    // An asynchronous frame, such as that of `Promise.all`, is visible below a strict one.
-    return callers.slice(
-      0,
-      [...callers, undefined].findIndex((caller) => !caller),
-    );
-  };
-  Reflect.set(Error, 'prepareStackTrace', list);
-  Error.captureStackTrace?.(holder, callee);
-  const { stack } = holder;
-  Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
-  return Array.isArray(stack) ? stack : [];
+  Reflect.set(Error, 'prepareStackTrace', (_: Error, frames: NodeJS.CallSite[]) => frames);
+  try {
+    const { stack } = Object(getError());
+    return Array.isArray(stack) ? stack : [];
+  } finally {
+    Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
+  }
 }
 
-/** Runs a handler until it first uses an argument, and returns whether that revealed sloppy mode. */
+/** Returns the frames that led to the running function `callee`. */
+const getCallers = (callee: AnyFunction) =>
+  getFrames(() => {
+    const holder = {};
+    Error.captureStackTrace?.(holder, callee);
+    return holder;
+  });
+
+/** Runs a handler on empty arguments, until it uses one or fails, which exposes its frame. */
 function probe(handler: AnyFunction): boolean {
-  let callers: unknown[] = [];
-  const trap = () => {
-    callers = listSloppyCallers(trap);
-    throw callers;
-  };
-  const traps = { get: trap, set: trap, has: trap, ownKeys: trap, deleteProperty: trap };
-  const argument = new Proxy({}, traps);
-  callHandler('', () => discardPromise(handler(argument, argument, argument)));
-  return callers.includes(handler);
+  let frames: NodeJS.CallSite[] | undefined;
+  let useCount = 0;
+  const createTrap = <T>(result: T) =>
+    function trap() {
+      const callers = getCallers(trap);
+      // A built-in function or a strict helper hides the handler's frame, so the probe continues.
+      const isHidden = callers[1] && callers[1].getFunctionName() !== runProbe.name;
+      if (isHidden && ++useCount < MAX_PROBED_USES) return result;
+      throw (frames ??= callers);
+    };
+  const [get, has, ownKeys] = [createTrap(undefined), createTrap(false), createTrap([])];
+  const argument = new Proxy({}, { get, has, ownKeys, set: has, deleteProperty: has });
+  function runProbe(): unknown {
+    try {
+      return void discardPromise(handler(argument, argument, argument));
+    } catch (error) {
+      return error;
+    }
+  }
+  const errorFrames = getFrames(runProbe);
+  return (frames ?? errorFrames).some((frame) => frame.getFunction() === handler);
 }
 
 /** Returns `undefined` if finding out would run the handler's body. */
@@ -66,7 +81,9 @@ const createError = (type: string) =>
  * @throws TypeError if a handler isn't in strict mode.
  */
 export function requireStrictMode(handlers: object, define: AnyFunction): void {
-  const isCallerSloppy = listSloppyCallers(define).length > 0;
+  // The top-level code of a script has no function, but it has a `this`.
+  const [caller] = getCallers(define);
+  const isCallerSloppy = Boolean(caller?.getFunction() ?? caller?.getThis());
   for (const [type, handler] of Object.entries(handlers))
     if (typeof handler === 'function' && (isSloppy(handler) ?? isCallerSloppy))
       throw createError(type);

@@ -86,6 +86,8 @@ describe('a Raft handler that reveals its mode only when it runs', () => {
   test.each([
     '(state) => (state.count++, { state, reply: {} })',
     '(state, request) => (state[request.key] = 1, { state, reply: {} })',
+    '(state) => (Object.keys(state), state.count++, { state, reply: {} })',
+    '(state) => { const next = Object.assign({}, state); next.stats.count++; }',
     '({ put(state) { const next = { ...state }; return { state: next, reply: {} }; } }).put',
   ])('has its requests rejected if it is sloppy: %s', async (code) => {
     const apply = { put: evaluateSloppy(code) };
