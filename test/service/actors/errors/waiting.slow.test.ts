@@ -81,16 +81,16 @@ test('an actor whose migrate hook throws waits with a masked and bounded reason'
   });
 });
 
-test('an actor becomes stuck if the last event of its invocation cannot be stored', async () => {
+test('an actor fails if the last event of its invocation cannot be stored', async () => {
   const src = fromCallback(() => JSON.parse('invalid'));
   const onError = { actions: assign({ price: () => new Decimal() }) };
   const actors = startActors(createMachine({ context: {}, invoke: { src, onError } } as never));
   await actors.start('a');
-  await actors.pass(11 * 60_000);
-  await actors.get('a');
-  const stuck = [];
-  for await (const { id } of actors.list({ status: 'stuck' })) stuck.push(id);
-  expect(stuck).toEqual(['a']);
+  await actors.pass(1000);
+  expect(await actors.get('a')).toMatchObject({
+    status: 'error',
+    error: expect.stringContaining('Decimal'),
+  });
 });
 
 describe('an actor whose migrate hook threw only at startup', () => {

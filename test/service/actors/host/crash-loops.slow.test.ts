@@ -132,7 +132,7 @@ test.each(
     expect(supervisor.endCount).toBe(8);
     expect(supervisor.started.get('healthy')).toBe(0);
     expect(fixture.view('bad').error).toMatch(/^The process exited or stalled 5 times in a row/);
-    await fixture.send('bad', { type: 'ping' });
+    await expect(fixture.send('bad', { type: 'ping' })).rejects.toThrow('has failed');
     await supervisor.end('crash');
     expect(supervisor.started.has('bad')).toBe(false);
 
