@@ -58,6 +58,16 @@ it("a built node's deferred option parser knows the formats that its module regi
   expect(['ab', 'abc'].map((label) => run(['--label', label]).status)).toEqual([0, 1]);
 });
 
+it('a built node, which gives node:stream to ndjson, reads on after bad lines and long bursts', () => {
+  const line = (body: object) => `${JSON.stringify({ src: 'c1', dest: 'n0', body })}\n`;
+  const init = line({ type: 'init', msg_id: 1, node_id: 'n0', node_ids: ['n0'] });
+  const burst = line({ type: 'host', msg_id: 2, text: 'a' }).repeat(2000);
+  const input = `${init}nonsense\n${burst}null\n{"a":\n${burst}`;
+  const { stdout, stderr } = spawnSync('./node', { cwd: directory, input, encoding: 'utf8' });
+  expect(stdout.match(/host_ok/g)?.length).toBe(4000);
+  expect(stderr.match(/Ignoring a line/g)?.length).toBe(3);
+});
+
 it('the gossip machine, which a starting node does not check, has no mistakes', () => {
   const { machine } = flags.create({ staleness: 600 });
   expect(getMachineWarnings(getOriginalMachine(machine)!)).toEqual([]);

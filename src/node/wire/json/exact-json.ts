@@ -98,20 +98,24 @@ export function parseJson(text: string): unknown {
 }
 
 /**
- * Replaces each number that a double can't represent with a prefixed string.
- * After parsing, `reviveExactNumbers` converts these strings to `ExactNumber`.
+ * Replaces each number that a double can't represent with a prefixed string, in one or more lines
+ * of JSON. After parsing, `reviveExactNumbers` converts these strings to `ExactNumber`.
  */
 export function markNumbers(text: string): string {
   if (!MAY_LOSE_PRECISION.test(text)) return text;
   const getExactText = (token: string) => (survivesRoundTrip(token) ? undefined : token);
-  return markTokens(text, getExactText);
+  // Process each line separately, because an invalid line can contain an unterminated string.
+  return text
+    .split('\n')
+    .map((line) => markTokens(line, getExactText))
+    .join('\n');
 }
 
 /**
  * Replaces the prefixed strings from `markNumbers` with `ExactNumber` instances, in place. It is
  * iterative so that deep nesting can't overflow the stack.
  */
-function reviveExactNumbers(value: unknown): unknown {
+export function reviveExactNumbers(value: unknown): unknown {
   const root = { value };
   const stack: Record<string, unknown>[] = [root];
   for (let container = stack.pop(); container; container = stack.pop()) {
