@@ -93,3 +93,14 @@ describe('the state summary', () => {
     }
   });
 });
+
+it('measures the growth of a state whose objects link to their parent', () => {
+  const createTree = (...names: string[]) => {
+    const root = { children: new Map<string, object>() };
+    for (const name of names) root.children.set(name, { parent: root });
+    return root;
+  };
+  const [small, large] = [createTree('a'), createTree('a', 'b')];
+  expect(computeStateDiff(small, large, true).length).toBeGreaterThan(0);
+  expect(computeStateDiff(large, small, true).length).toBeLessThan(0);
+});
