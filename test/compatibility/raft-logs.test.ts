@@ -23,6 +23,7 @@ it.each([
   ['27832e39/unsaved-instance', 'unsavedInstanceFixed'],
   ['27832e39/checkpoint', 'migrating'],
   ['27832e39/checkpoint', 'migrated'],
+  ['6f50e763/every-type', 'everyType'],
 ] as const)('the log %s opens whole with the program %s', (file, name) => {
   expect(open(file, name).replies).toEqual([whole]);
 });
