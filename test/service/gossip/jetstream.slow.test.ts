@@ -8,9 +8,9 @@ import { sharedCounters, sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import { findFreePort } from '../../support/free-port.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
-import { isThorough } from '../../support/runs.ts';
+import { isThorough, some } from '../../support/runs.ts';
 import { waitUntil } from '../../support/wait-until.ts';
-import { AppProcess } from './app-process.ts';
+import { type AppOptions, AppProcess } from './app-process.ts';
 import { streamServices } from './stream-services.ts';
 
 describeOnNats('a gossip service without disks, on JetStream', () => {
@@ -38,7 +38,7 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
       .finally(() => connection.close());
   }
 
-  function createCluster(nats: string) {
+  function createCluster(nats: string, options?: Partial<AppOptions>) {
     const all: AppProcess[] = [];
     async function start() {
       const app = await AppProcess.start({
@@ -46,6 +46,7 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
         nats,
         cluster: 'app',
         nodes: 'auto',
+        ...options,
       });
       all.push(app);
       cleanups.push(() => app.stop('SIGKILL'));
@@ -98,14 +99,19 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
     expect(await readAfterStart()).toBeUndefined();
   });
 
-  test('loses no acknowledged write if its only process is killed', async () => {
-    const { start, listAcknowledged, listMissing } = createCluster((await startServer()).url);
-    const first = await start();
-    await waitUntil(() => first.keys.put.length > 40);
-    await first.stop('SIGKILL');
-    const acknowledged = listAcknowledged();
-    expect(await listMissing(await start(), acknowledged)).toEqual([]);
-  });
+  const memberships: Partial<AppOptions>[] = [{ id: 'n1', nodes: ['n0', 'n1'] }, { nodes: 'auto' }];
+  test.each(some(memberships, 1))(
+    'loses no write if its only process is killed: %j',
+    async (options) => {
+      const { url } = await startServer();
+      const { start, listAcknowledged, listMissing } = createCluster(url, options);
+      const first = await start();
+      await waitUntil(() => first.keys.put.length > 40);
+      await first.stop('SIGKILL');
+      const acknowledged = listAcknowledged();
+      expect(await listMissing(await start(), acknowledged)).toEqual([]);
+    },
+  );
 
   if (isThorough)
     test('loses no write while three servers and the processes restart, and it scales to zero', async () => {

@@ -38,12 +38,11 @@ export class StreamSync {
   /** The node's version at the last two reads. The hub has had the time to append the older one. */
   #versions: [older: VersionVector, newer: VersionVector] = [{}, {}];
   #hasRead = false;
-  #appendedLog: ReplicatedLog | undefined;
   /** The first call of `flush` ends `running`. From `overdue` on, it no longer retries. */
   #phase: 'running' | 'closing' | 'overdue' = 'running';
 
   constructor(options: SyncOptions) {
-    const { wire, hasDisk, progress, isHub, getLog, log } = (this.#options = options);
+    const { wire, hasDisk, progress, isHub, log } = (this.#options = options);
     const stream = (this.#stream = new JetStream(wire));
     const reader = (this.#reader = new StreamReader(stream, options));
     const writer = (this.#writer = new StreamWriter(stream, options, reader));
@@ -61,7 +60,7 @@ export class StreamSync {
         write: () => this.#write(),
         waitForEntries: (signal) =>
           progress.waitFor(
-            () => reader.view !== undefined && isHub() && getLog() !== this.#appendedLog,
+            () => reader.view !== undefined && isHub() && writer.countMissing() > 0,
             signal,
           ),
       },
@@ -170,14 +169,12 @@ export class StreamSync {
   }
 
   async #write(): Promise<void> {
-    const { isHub, getLog } = this.#options;
+    const { isHub } = this.#options;
     const writer = this.#writer;
     const isDue = () => this.#phase === 'running' && writer.isCheckpointDue(isHub());
     try {
-      const log = getLog();
       const isResponsible = isHub() || this.#phase !== 'running';
       if (isResponsible || writer.countMissing(this.#versions[0]) > 0) await writer.append();
-      this.#appendedLog = log;
       if (isDue()) await writer.compact(isDue);
     } finally {
       // This also makes room in a full stream.
