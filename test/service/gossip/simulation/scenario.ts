@@ -77,7 +77,8 @@ export class Scenario {
     this.#world.nats.onPublish = (_, data) =>
       data.includes('"mapState"') && this.steps.add('state transfer');
     this.#settings = {
-      hasJetStream: jetstream === 'working',
+      // A connection that hangs hides a denial too.
+      hasJetStream: jetstream !== 'absent',
       isOpen: random.chance(0.7),
       diskShare: random.pick([0, 0, 0.4, 1]),
       maxSkewMs: random.pick([0, 0, 2000, 3.6e6]),
