@@ -12,6 +12,8 @@ describe('an event loop stall', () => {
     // The task uses 0.6 s of CPU time and of the clock, however busy the host is.
     let nowMs = 0;
     jest.spyOn(Object.getPrototypeOf(performance), 'now').mockImplementation(() => nowMs);
+    // A simulation in an earlier test file leaves a method on the instance, which hides that one.
+    jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
     jest.spyOn(process, 'cpuUsage').mockImplementation(() => ({ user: nowMs * 1000, system: 0 }));
     const stopMonitoring = monitorEventLoopStalls('n0', (text) => lines.push(text));
     measureTask(
