@@ -166,6 +166,8 @@ export class GossipCluster {
     };
     actor.subscribe({ error: (error) => this.schedule(0, rethrow(error)) });
     actor.start();
+    // This message does nothing but end the wait after `init`, as Maelstrom's `topology` does.
+    actor.send({ type: 'leave', src: 'c1', body: { type: 'leave' } });
   }
 
   #connectDisk(node: number, actor: AnyActor): void {
