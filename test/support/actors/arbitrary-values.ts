@@ -33,7 +33,7 @@ export function generate(seed: number, hasCallbacks = true): Generated {
   };
   const pick = <T>(choices: readonly T[]) => choices[below(choices.length)] as T;
   const flags = { isUnstorable: false, isHuge: false };
-  const containers: object[] = [];
+  let containers: object[] = [];
   const nest = (levels: number, wrap: (inner: unknown) => unknown) =>
     Array.from({ length: levels }).reduce(wrap, 'core');
 
@@ -79,6 +79,9 @@ export function generate(seed: number, hasCallbacks = true): Generated {
       : pick([{}, {}, [], [], new Map(), new Set(), Object.create(null)]);
     if (isError && hasCallbacks) container.retry = () => {};
     containers.push(container);
+    // Errors aren't copied, so a reference from an error to the data around it isn't preserved.
+    const outer = containers;
+    if (isError && !isInError) containers = [container];
     for (const key of ['a', 'cause', pick(['first name', '3', 'constructor'])].slice(below(3))) {
       const member = create(depth - 1, isInError || isError);
       if (container instanceof Map) container.set(key, member);
@@ -86,6 +89,7 @@ export function generate(seed: number, hasCallbacks = true): Generated {
       else if (Array.isArray(container) && key !== '3') container.push(member);
       else container[Array.isArray(container) ? pick(['9', 'note']) : key] = member;
     }
+    containers = outer;
     return container;
   };
   return { value: create(4, false), ...flags };

@@ -1,6 +1,7 @@
 import type { AnyEventObject } from 'xstate';
 import { getCurrentSnapshot, replaceSnapshot } from '../../../node/xstate/actor-internals.ts';
-import { type Copies, copyData, copyTree, isEqualData } from '../values/copy-data.ts';
+import { type Copies, copyData, copyTree } from '../values/copy-data.ts';
+import { isEqualData } from '../values/is-equal-data.ts';
 import type { ActionTask, Timer } from './persisted-actor.ts';
 import type { SystemActor } from './system-actor.ts';
 

@@ -44,6 +44,19 @@ test("a guard's change in place is stored with its transition, or rejects an unh
   expect(games.view('1').context).toEqual({ cards: 8, due: null });
 });
 
+test('an action gets a result whose shared references form an exponential number of paths', async () => {
+  const output = Array.from({ length: 60 }).reduce((inner) => [inner, inner], []);
+  const invoke = {
+    src: fromPromise(async () => output),
+    onDone: { target: '.done', actions: () => {} },
+  };
+  const jobs = new ActorHostFixture(
+    createMachine({ invoke, initial: 'busy', states: { busy: {}, done: {} } }),
+  );
+  await jobs.start('1');
+  expect(jobs.view('1')).toMatchObject({ status: 'active', value: 'done' });
+});
+
 const input = ({ context }: any) => ({ item: context.items[0] });
 const remove = {
   actions: assign(({ context, event }: any) => ({
