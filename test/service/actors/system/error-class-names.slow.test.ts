@@ -43,9 +43,9 @@ test('every error class of the package that can reach an actor is known without 
   const { createMachine } = await import('xstate');
   toServiceDefinition(createMachine({}), 'order');
   const root = join(import.meta.dirname, '../../../../src');
-  // The PostgreSQL back end and the HTTP server convert their errors to replies.
+  // The PostgreSQL back end, the HTTP server, and the JetStream client handle their own errors.
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /^(node|replication|service(?!.(postgres|http)\b))\b.*\.ts$/.test(file),
+    /^(node|replication|service(?!.(postgres|http|gossip.stream)\b))\b.*\.ts$/.test(file),
   );
   const isKnown: Record<string, boolean> = {};
   for (const path of files.map((file) => join(root, file))) {
