@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { sharedCounters, sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
+import { GossipCluster } from '../../../support/gossip/cluster.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 
 const opened: { close(): Promise<void> }[] = [];
@@ -90,6 +91,34 @@ describe('sharedCounters', () => {
     const { counts } = await start();
     await expect(counts.add('a', amount as number)).rejects.toMatchObject({ isDefinite: true });
     expect(await counts.entries()).toEqual([]);
+  });
+});
+
+describe('a change of the ttlMs of sharedCounters', () => {
+  /** Calls `write` with a node, and returns a node that has another `ttlMs` and the same disk. */
+  function restart([before, after]: (number | undefined)[], write: (old: GossipCluster) => void) {
+    const [old, cluster] = [before, after].map(
+      (ttlMs) => new GossipCluster(sharedCounters({ ttlMs }), { nodeCount: 1, hasDisks: true }),
+    ) as [GossipCluster, GossipCluster];
+    old.start(0);
+    write(old);
+    old.run(1000);
+    const { snapshot, disk } = old.hosts[0]!;
+    Object.assign(cluster.hosts[0]!, { snapshot, disk });
+    cluster.run(old.time);
+    cluster.start(0);
+    return cluster;
+  }
+
+  it('opens the data after every key has expired', () => {
+    const cluster = restart([1000, undefined], (old) => {
+      old.ask(0, { type: 'add', key: 'a' });
+      old.run(60_000);
+      expect(old.hosts[0]!.snapshot).toContain('[[""]]');
+    });
+    cluster.ask(0, { type: 'add', key: 'b' });
+    cluster.run(1000);
+    expect(cluster.ask(0, { type: 'entries' }).entries).toEqual([['b', 1]]);
   });
 });
 
