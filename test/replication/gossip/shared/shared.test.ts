@@ -120,6 +120,16 @@ describe('a change of the ttlMs of sharedCounters', () => {
     cluster.run(1000);
     expect(cluster.ask(0, { type: 'entries' }).entries).toEqual([['b', 1]]);
   });
+
+  it('keeps a deletion that is older than the new lifetime, if an addition followed it', () => {
+    const cluster = restart([undefined, 60_000], (old) => {
+      old.ask(0, { type: 'add', key: 'a', amount: 100 });
+      old.ask(0, { type: 'delete', key: 'a' });
+      old.run(120_000);
+      old.ask(0, { type: 'add', key: 'a' });
+    });
+    expect(cluster.ask(0, { type: 'get', key: 'a' }).value).toBe(1);
+  });
 });
 
 describe('the watchers of a prefix', () => {
