@@ -4,6 +4,9 @@ export const MAX_DEPTH = 1000;
 /** The brand of a request's `ExactNumber`, whose digits messages and the disk preserve. */
 export const EXACT_NUMBER = Symbol.for('maelstate.exactNumber');
 
+/** The start of the string that stands for an `ExactNumber` in JSON. */
+export const EXACT_NUMBER_PREFIX = '\uE000number:';
+
 /** Accepts the objects of other realms too, such as those of a Jest test. */
 export function isPlainObject(value: unknown): value is Record<string, unknown> {
   if (typeof value !== 'object' || value === null) return false;

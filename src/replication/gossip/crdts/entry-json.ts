@@ -1,5 +1,11 @@
 import type { Json } from 'maelstate';
-import { describeValue, EXACT_NUMBER, isPlainObject, MAX_DEPTH } from '../../plain-values.ts';
+import {
+  describeValue,
+  EXACT_NUMBER,
+  EXACT_NUMBER_PREFIX,
+  isPlainObject,
+  MAX_DEPTH,
+} from '../../plain-values.ts';
 
 /*
  * Peers and the disk get an entry as JSON, so the node that writes it must hold exactly that JSON, and
@@ -9,22 +15,26 @@ import { describeValue, EXACT_NUMBER, isPlainObject, MAX_DEPTH } from '../../pla
 /**
  * Returns the value that a JSON round trip would give. It shares no object with the handler.
  *
- * @param keepsItems Whether `undefined` is an error where JSON would turn it into `null`.
- * @throws TypeError if the round trip would lose anything but `undefined` or the sign of 0.
+ * @param isExact Whether `undefined`, and anything else that wouldn't be read back, is an error too.
+ * @throws TypeError if the round trip would lose anything else but the sign of 0.
  */
-export function copyEntry(value: unknown, keepsItems = false, depth = 0): Json {
+export function copyEntry(value: unknown, isExact = false, depth = 0): Json {
+  if (isExact && typeof value === 'string' && value.startsWith(EXACT_NUMBER_PREFIX))
+    throw new TypeError('A string cannot start with "\\uE000number:", which encodes a number.');
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   if (Number.isFinite(value)) return (value as number) + 0;
-  if (value === null || (value === undefined && !keepsItems)) return null;
+  if (value === null || (value === undefined && !isExact)) return null;
   if (depth === MAX_DEPTH)
     throw new TypeError(
       `A change must be JSON, but it has a cycle or more than ${MAX_DEPTH} levels. Store IDs instead of links.`,
     );
-  if (Array.isArray(value)) {
+  if (isExact && (Array.isArray(value) || isPlainObject(value))) checkProperties(value);
+  // Only `Array.prototype` is an array itself, unlike the prototype of a subclass.
+  if (Array.isArray(value) && (!isExact || Array.isArray(Object.getPrototypeOf(value)))) {
     // oxlint-disable-next-line no-new-array -- `push` would leave room for more items
     const items = new Array<Json>(value.length);
     for (let index = 0; index < items.length; index++)
-      items[index] = copyEntry(value[index], keepsItems, depth + 1);
+      items[index] = copyEntry(value[index], isExact, depth + 1);
     return items;
   }
   if (isPlainObject(value)) {
@@ -35,7 +45,7 @@ export function copyEntry(value: unknown, keepsItems = false, depth = 0): Json {
       // Without an own property, assigning to `__proto__` would set the prototype.
       if (name === '__proto__')
         Object.defineProperty(copy, name, { writable: true, enumerable: true, configurable: true });
-      copy[name] = copyEntry(child, keepsItems, depth + 1);
+      copy[name] = copyEntry(child, isExact, depth + 1);
     }
     return copy;
   }
@@ -43,6 +53,20 @@ export function copyEntry(value: unknown, keepsItems = false, depth = 0): Json {
   throw new TypeError(
     `A change must be JSON, but it contains ${describeValue(value)}. Convert that to a string, a finite number, an array, or a plain object.`,
   );
+}
+
+/** @throws TypeError if JSON would omit an enumerable property */
+function checkProperties(value: unknown[] | Record<string, unknown>): void {
+  const properties: Record<PropertyKey, unknown> = { ...(value as object) };
+  const isArray = Array.isArray(value);
+  // An array's indexes come first.
+  for (const name of Reflect.ownKeys(properties).slice(isArray ? value.length : 0)) {
+    const isUndefined = properties[name] === undefined;
+    if (!isArray && !isUndefined && typeof name === 'string') continue;
+    throw new TypeError(
+      `JSON would omit the property "${String(name)}"${isUndefined ? ', which is undefined. Use null, or remove it' : '. Remove it'}.`,
+    );
+  }
 }
 
 /** Compares two JSON values, ignoring the order of properties. */

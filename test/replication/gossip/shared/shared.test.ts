@@ -51,6 +51,11 @@ describe('sharedMap', () => {
     'a function': () => {},
     'an object with toJSON': { toJSON: () => 1 },
     'a cycle': cycle,
+    'a string that encodes a number': '\uE000number:1',
+    'a property that is undefined': { room: undefined },
+    'a symbol as a name': { [Symbol('a')]: 1 },
+    'an array with properties': /a/.exec('a'),
+    'a subclass of Array': new (class List extends Array {})(),
   };
   it.each(Object.entries(lossy))('rejects %s at any depth, and keeps the value', async (_, bad) => {
     const { map } = await start();
@@ -60,10 +65,9 @@ describe('sharedMap', () => {
     expect(await map.get('key')).toBe('old');
   });
 
-  it('omits a property that is undefined', async () => {
+  it('names the key and the property that is undefined', async () => {
     const { map } = await start();
-    await map.set('key', { name: 'ann', room: undefined });
-    expect(Object.keys((await map.get('key'))!)).toEqual(['name']);
+    await expect(map.set('ann', { room: undefined })).rejects.toThrow(/"ann".*"room".*Use null/);
   });
 
   it.each([{ ttl: 1 }, 1000, { ttlMs: 0 }, { ttlMs: '1' }])('rejects the options %j', (options) => {
