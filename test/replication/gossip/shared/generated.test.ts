@@ -22,7 +22,6 @@ interface Write {
   /** The value or the amount, or `undefined` for a deletion. */
   value: number | undefined;
   at: number;
-  process: object;
   /** For a counter, the additions that this write renews, and the deleted ones among them. */
   added: Write[];
   deleted: Write[];
@@ -127,14 +126,10 @@ const matchesWrites = (define: typeof sharedMap | typeof sharedCounters, ttlMs?:
         key,
         value,
         at: cluster.time,
-        process,
         added,
         deleted: [...new Set(deleted)],
       };
       if (!isMap) {
-        // If only some of a process's additions have expired, a peer's copy of them can hide a new one.
-        const own = writes.filter((old) => old.key === key && old.process === process && old.value);
-        if (own.some((old) => added.includes(old)) && !added.includes(own.at(-1)!)) return;
         if (value) added.push(write);
         else if (!getCount(known)) return void process.client.delete(key);
       }
