@@ -31,7 +31,7 @@ it('a durable actor can send itself the bare prefix of a wildcard', async () => 
   const states = { open: { on: { go, 'order.*': 'ordered' } }, ordered: {} };
   const shops = startActors(createMachine({ id: 'shop', initial: 'open', states }));
   expect((await shops.send('1', { type: 'go' })).value).toBe('ordered');
-  expect((await shops.send('1', { type: 'unknown' })).taken).toBe(false);
+  await expect(shops.send('1', { type: 'unknown' })).rejects.toMatchObject({ code: 12 });
 });
 
 it('the actors workload sends no wildcard and no reserved type', () => {
