@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
 import type { NodeDefinition } from 'maelstate';
 import gCounter from '../../machines/g-counter/g-counter.ts';
+import gSet from '../../machines/g-set/g-set.ts';
 import type { NodeProgram } from '../../src/node/api/define-node.ts';
 import { Random } from '../../src/harness/cluster/time/random.ts';
 import type { Fault, FaultKind } from '../../src/harness/faults/fault.ts';
@@ -10,8 +11,9 @@ import { shrink } from '../../src/harness/fuzzer/shrink.ts';
 import { runSimulation } from '../../src/harness/runner/simulate.ts';
 import { completeOptions, resolveFaultSchedule } from '../../src/harness/runner/test-options.ts';
 import { parseNodeArguments } from '../../src/node/runtime/options/command-line.ts';
-import { countersWithBugs } from '../support/gossip/injected-bugs.ts';
+import { countersWithBugs, withBug } from '../support/gossip/injected-bugs.ts';
 import { hasBrokenRule, hasStrictFailure } from '../support/is-wrong.ts';
+import { override } from '../support/override.ts';
 import { simulateWithInvariantFindings } from '../support/raft/raft-invariants.ts';
 import {
   type RaftTestOptions,
@@ -146,3 +148,24 @@ it.each(some(bugCases, 1))(
   },
   900_000,
 );
+
+it('shrinking leaves time for an idle gossip node that restarts without data', async () => {
+  const neverConnects = withBug(gSet, (chart) => override(chart, { delays: { setupWait: 1e9 } }));
+  const program = parseNodeArguments(neverConnects, []);
+  const test = completeOptions({
+    workload: 'g-set',
+    nodeCount: 2,
+    timeLimit: 4,
+    seed: 1,
+    operations: [{ time: 0, worker: 0, f: 'add', value: 1 }],
+    schedule: [{ kind: 'kill', from: 3, to: 3.1, nodes: ['n1'] }],
+  });
+  const { options } = await shrink(
+    { options: test, program },
+    new Budget({ runs: 200, seconds: 60 }),
+  );
+  const fails = async (node: NodeProgram) =>
+    hasStrictFailure((await runSimulation({ options, program: node })).results);
+  expect(options.quietTime).toBeLessThan(test.quietTime);
+  expect([await fails(program), await fails(parseNodeArguments(gSet, []))]).toEqual([true, false]);
+});
