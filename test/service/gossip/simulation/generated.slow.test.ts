@@ -54,7 +54,7 @@ test.each([
       ],
     ],
   ],
-  ['ready means data', [['state.context.sources !== void 0', 'false']]],
+  ['ready means data', [['context.sources !== void 0 ||', '']]],
 ])('the generated test finds a bug that breaks "%s"', async (rule, edits) => {
   const build = new Build(undefined, [...SMALL_BATCHES, ...edits]);
   let isFound = false;

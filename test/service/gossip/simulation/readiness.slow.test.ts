@@ -150,3 +150,21 @@ test("a new process warns if it can't tell a silent peer from a subscriber to it
   expect([await process.isReady(), await process.readKeys()]).toEqual([true, []]);
   expect(process.grep(/reads may be incomplete/)).toHaveLength(1);
 });
+
+test("a new process doesn't catch up with a peer that stops before it has loaded the stream", async () => {
+  world = new World(build, { jetstream: 'working' });
+  const source = await world.join({ serve: { id: 'n0', nodes: IDS } });
+  for (let key = 1; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
+  await world.run(30_000);
+  world.nats.jetstream.mode = 'down';
+  const leaver = await world.join({ serve: { id: 'n1', nodes: IDS }, bytesPerMs: 20 });
+  source.kill();
+  await world.waitUntil(() => leaver.grep(/has not reached any peer/).length);
+  const process = world.start({ serve: { id: 'n2', nodes: IDS } });
+  await world.run(7000);
+  await leaver.put({ last: 1 });
+  await world.scheduler.settle(leaver.stop());
+  expect(await process.isReady()).toBe(false);
+  world.nats.jetstream.mode = 'working';
+  expect((await whenReady(process)).hasData).toBe(true);
+});
