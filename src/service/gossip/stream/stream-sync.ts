@@ -121,9 +121,12 @@ export class StreamSync {
       this.#phase = 'closing';
       void delay(FLUSH_TIMEOUT_MS, null, { ref: false }).then(() => (this.#phase = 'overdue'));
     }
-    if (this.#options.getLog().size === 0) return;
+    const { wire, hasDisk, getLog } = this.#options;
+    if (getLog().size === 0) return;
     this.start(); // A process that is still behind can have acknowledged writes too.
-    while (this.missingCount !== undefined && this.#options.wire.isOpen) {
+    while (this.missingCount !== undefined && !wire.closing.aborted) {
+      // Otherwise, an outage of NATS is retried like any other error.
+      if (!wire.isOpen && (hasDisk || this.missingCount === 0)) return;
       this.refresh(); // The read notices a stream that has been removed.
       const settled = this.#waitFor(({ value }) =>
         ['idle', 'failed', 'disconnected'].includes(value),

@@ -118,3 +118,25 @@ test('the last process stops immediately if its peers have announced their depar
   await world.run(10);
   expect(await stop(last)).toBeLessThan(0.1);
 });
+
+describe('the only node of a fixed list that stops during an outage of NATS', () => {
+  const options = { serve: { nodes: ['n0'] } };
+  async function stopDuringOutage(outageMs: number) {
+    world = new World(build, { jetstream: 'working' });
+    const leaver = await world.join(options);
+    cutFor(leaver, outageMs);
+    await world.run(50);
+    await leaver.put({ key: 1 });
+    expect(await stop(leaver)).toBeLessThan(4);
+    const keys = await (await world.join(options)).readKeys();
+    return { keys, hasWarned: leaver.grep(/No peer has confirmed.* are lost/).length > 0 };
+  }
+
+  test('stores its writes if NATS returns', async () => {
+    expect(await stopDuringOutage(1000)).toEqual({ keys: ['key'], hasWarned: false });
+  });
+
+  test('warns otherwise', async () => {
+    expect(await stopDuringOutage(60_000)).toEqual({ keys: [], hasWarned: true });
+  });
+});
