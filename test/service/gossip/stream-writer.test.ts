@@ -16,6 +16,23 @@ import { SimulatedJetStream } from './simulation/simulated-jetstream.ts';
 
 const map = lastWriterWins<string>();
 
+/** Returns the node, reader, and writer of a new process. */
+function connect(server: SimulatedJetStream, request: Function) {
+  const publish = (subject: string, text: string) => server.handle(subject, '', Buffer.from(text));
+  const connection = { request, info: { jetstream: true, max_payload: 1600 } };
+  const stream = new JetStream({ cluster: 'test', connection, publish, createHeaders } as any);
+  const node = {
+    log: map.nothing as MapLog,
+    owner: { kind: 'map', valueType: 'map' },
+    logExport: createLogExport(map),
+    getLog: () => node.log,
+    merge: ({ state, ranges }: any) =>
+      void (node.log = state ? mergeMapState(node.log, state) : node.log.merge(ranges)),
+  };
+  const reader = new StreamReader(stream, node);
+  return { node, reader, writer: new StreamWriter(stream, node, reader) };
+}
+
 /** Runs processes that append, post, compact, delete, and fail, with their requests in a random order. */
 async function run(seed: number, acceptsEveryCheckpoint = false) {
   const random = createRandom(seed);
@@ -35,20 +52,7 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
       const body = await response.finally(pause);
       return { json: () => body };
     }
-    const publish = (subject: string, text: string) =>
-      server.handle(subject, '', Buffer.from(text));
-    const connection = { request, info: { jetstream: true, max_payload: 1600 } };
-    const stream = new JetStream({ cluster: 'test', connection, publish, createHeaders } as any);
-    const node = {
-      log: map.nothing as MapLog,
-      owner: { kind: 'map', valueType: 'map' },
-      logExport: createLogExport(map),
-      getLog: () => node.log,
-      merge: ({ state, ranges }: any) =>
-        void (node.log = state ? mergeMapState(node.log, state) : node.log.merge(ranges)),
-    };
-    const reader = new StreamReader(stream, node);
-    return { node, reader, writer: new StreamWriter(stream, node, reader) };
+    return connect(server, request);
   }
 
   /** Each write has its own key, and every fourth one also deletes the previous key of its origin. */
@@ -111,4 +115,21 @@ test('a stream loses entries if the server accepts every checkpoint', async () =
     for (let seed = 1; seed <= 100; seed++) await run(seed, true);
   };
   await expect(runAll()).rejects.toThrow(/lacks stored entries|is damaged/);
+});
+
+test("a stream doesn't grow if each write needs a checkpoint, however slow deletions are", async () => {
+  const server = new SimulatedJetStream('working');
+  server.messages = [];
+  const { node, reader, writer } = connect(server, async (subject: string, data: Buffer) => {
+    const body = server.handle(subject, '', Buffer.from(data));
+    return { json: () => body };
+  });
+  await reader.read();
+  for (let upTo = 1; upTo <= 20; upTo++) {
+    const entry = map.entryOf(node.log, { key: 'x'.repeat(24_000) }, 'a:0')!;
+    node.log = node.log.merge([{ origin: 'a:0', upTo, values: [entry] }]);
+    await writer.append();
+    await writer.deleteReplaced(0);
+  }
+  expect(server.messages.length).toBeLessThan(40);
 });

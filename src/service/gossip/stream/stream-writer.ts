@@ -51,6 +51,8 @@ export class StreamWriter {
   readonly #stream: JetStream;
   readonly #node: StreamNode;
   readonly #reader: StreamReader;
+  /** The least number of messages that the next `deleteReplaced` deletes. */
+  #owedDeletions = 0;
 
   constructor(stream: JetStream, node: StreamNode, reader: StreamReader) {
     this.#stream = stream;
@@ -76,6 +78,8 @@ export class StreamWriter {
       const data = Buffer.from(encodeMessage(this.#node.owner, { ranges }));
       if (ranges.length === 0 || data.length > this.#stream.maxBytes) {
         await this.compact(() => this.countMissing(target) > 0);
+        // Every append can need a checkpoint, and those must not outrun the deletions.
+        this.#owedDeletions += 2 * ((reader.view?.checkpoint?.parts.count ?? 0) + 1);
         continue;
       }
       const seq = (await this.#stream.publish('entries', data))!;
@@ -156,7 +160,7 @@ export class StreamWriter {
     return view !== undefined && view.state.first <= (view.checkpoint?.through ?? 0);
   }
 
-  /** Deletes the oldest replaced messages, for about `durationMs`. */
+  /** Deletes the oldest replaced messages, for about `durationMs`, or longer if deletions are owed. */
   async deleteReplaced(durationMs: number): Promise<void> {
     if (!this.hasReplacedMessages) return;
     const end = performance.now() + durationMs;
@@ -165,11 +169,13 @@ export class StreamWriter {
     const state = await this.#stream.inspect();
     if (!state || !isIntact(view, state)) return this.#reader.read();
     view.state = state;
+    const owedEnd = state.first + this.#owedDeletions;
+    this.#owedDeletions = 0;
     while (this.hasReplacedMessages) {
       const length = Math.min(MAX_CONCURRENT_REQUESTS, view.checkpoint!.through + 1 - state.first);
       await this.#delete(Array.from({ length }, (_, index) => state.first + index));
       state.first += length;
-      if (performance.now() >= end) return;
+      if (performance.now() >= end && state.first >= owedEnd) return;
     }
   }
 
