@@ -31,7 +31,7 @@ export type SendNodeRequest = (
 
 /**
  * Handles an HTTP request: converts its body with `toBody`, sends the result to the node, and
- * returns the reply as a response.
+ * returns the reply as a response. That response may have been sent, so return it unread.
  */
 export type RespondToRequest = (
   context: Context,
@@ -64,17 +64,18 @@ export class HttpRouteRejection extends Error {
 export function toHttpResponse(
   { type, in_reply_to: _reply, ...parts }: Body,
   includeType: boolean,
+  respond: (status: number, value: object) => Response = json,
 ): Response {
   if (type !== 'error') {
     try {
-      return json(200, includeType ? { type, ...parts } : parts);
+      return respond(200, includeType ? { type, ...parts } : parts);
     } catch (error) {
-      return json(500, createEncodingErrorBody(error));
+      return respond(500, createEncodingErrorBody(error));
     }
   }
   const code = parts['code'] as number;
   const actorStatus = includeType ? undefined : actorStatuses.get(code);
-  return json(actorStatus ?? statuses.get(code) ?? 409, { type, ...parts });
+  return respond(actorStatus ?? statuses.get(code) ?? 409, { type, ...parts });
 }
 
 /**
@@ -90,7 +91,7 @@ export function errorResponse(error: Error): Response {
   return toHttpResponse(reply, true);
 }
 
-export function json(status: number, value: object): Response {
-  const headers = { 'content-type': 'application/json' };
+export function json(status: number, value: object, extraHeaders?: object): Response {
+  const headers = { 'content-type': 'application/json', ...extraHeaders };
   return new Response(encodeJsonBody(value), { status, headers });
 }

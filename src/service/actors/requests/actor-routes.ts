@@ -4,7 +4,11 @@ import { createBodyValidator } from '../../../node/api/shape.ts';
 import { markNumbers, parseJson } from '../../../node/wire/json/exact-json.ts';
 import { Json } from '../../../node/wire/json/json-value.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import type { RespondToRequest, SendNodeRequest } from '../../http/responses.ts';
+import {
+  type RespondToRequest,
+  type SendNodeRequest,
+  toHttpResponse,
+} from '../../http/responses.ts';
 import { sendEvents } from '../../http/event-stream.ts';
 import { CLIENT_HEADER } from '../../http/headers.ts';
 import { followActor } from '../queries/follow-actor.ts';
@@ -94,8 +98,8 @@ export function addActorRoutes(
     if (isOtherMachine(kind)) return next();
     const { since, ...query } = parseQuery(context);
     const body = { ...query, type: 'history', id, ...(since && { since: Number(since) }) };
-    const pendingResponse = respond(context, () => body);
-    return query['as'] === 'test' ? toPlainTextResponse(pendingResponse) : pendingResponse;
+    if (query['as'] === 'test') return ask(context, body).then(toPlainTextResponse);
+    return respond(context, () => body);
   });
   app.on('POST', getRoutePaths('/:id/retry'), (context, next) => {
     const { kind, id = '' }: RouteParams = context.req.param();
@@ -105,13 +109,12 @@ export function addActorRoutes(
 }
 
 /**
- * Converts a successful history response to a plain-text response that contains the generated test.
+ * Converts a successful history reply to a plain-text response that contains the generated test.
  */
-async function toPlainTextResponse(pendingResponse: Promise<Response>): Promise<Response> {
-  const response = await pendingResponse;
-  if (!response.ok) return response;
-  const { test } = (await response.json()) as { test: string };
-  return new Response(test, { headers: { 'content-type': 'text/plain; charset=utf-8' } });
+function toPlainTextResponse(reply: Body): Response {
+  if (reply.type === 'error') return toHttpResponse(reply, false);
+  const headers = { 'content-type': 'text/plain; charset=utf-8' };
+  return new Response(reply['test'] as string, { headers });
 }
 
 const acceptsEventStream = ({ req }: Context) =>
