@@ -257,6 +257,13 @@ it('a snapshot omits later changes to an instance that `save` exposes, and to an
   }
 });
 
+it('a snapshot before engine version 4 describes a Set in a dictionary as 27832e39 reads it', () => {
+  const { service } = defineStore(null, (next) => next);
+  const state = [build(['dictionary', ['set', ['null']]])];
+  const applied = { ...createInitialApplied(service), versions: { engine: 3, service: 1 }, state };
+  expect(serializeApplied(applied, service).types).toEqual({ 0: { a: ['Set', {}, '[null]'] } });
+});
+
 it.each<[string, (state: any) => unknown, string]>([
   ['an equal copy', (state) => ({ at: new Date(5), rows: state.rows.set('a', [1]) }), 'put_ok'],
   ['another property', (state) => ({ ...state, count: 1 }), 'error code 14'],
