@@ -1,3 +1,8 @@
+/*
+ * Only machines that store an error whose class their module doesn't export need this module. It
+ * finds that class on the heap, so that `instanceof` keeps working for them after a restart.
+ */
+
 import type { Log } from '../../../node/api/log.ts';
 
 /** Clients can name classes that don't exist, and each heap scan blocks the event loop. */
@@ -14,8 +19,7 @@ interface MissingClass {
 }
 
 /**
- * Logs a warning, and returns every object that inherits from `Error.prototype`, so that `instanceof`
- * works after a restart for a class that the machine's module doesn't export. Does neither if this
+ * Logs a warning, and returns every object that inherits from `Error.prototype`. Does neither if this
  * lineage has already caused a scan, or if the process has reached its limit of scans.
  */
 export function scanHeapOnce(
@@ -31,9 +35,6 @@ export function scanHeapOnce(
   log?.(warning, 'warning');
   return scanHeapForErrors();
 }
-
-/** Runs a full garbage collection, which a scan causes without any option of Node.js. */
-export const collectGarbage = (): void => void scanHeapForErrors();
 
 /**
  * Returns every object that inherits from `Error.prototype`, or none if the runtime has no inspector.

@@ -150,7 +150,10 @@ test.each<[string, object]>([
     actions: { send: ({ self }: any) => self.send({ type: 'loaded', output: load() }) },
     actors: {
       promise: fromPromise(async () => load()),
-      callback: fromCallback(({ sendBack }) => sendBack({ type: 'loaded', output: load() })),
+      callback: fromCallback(({ sendBack }) => {
+        sendBack({ type: 'loaded', output: load() });
+        return () => {};
+      }),
       idle: fromCallback(() => {}),
     },
   });
@@ -232,3 +235,19 @@ test.each([
     expect(fixture.view('a')).toMatchObject({ status: 'active', context: { done } });
   },
 );
+
+test.each<[string, number, (sendBack: (event: any) => void) => unknown]>([
+  ['throws as it starts', 2, fail],
+  ['has a cleanup function', 2, (sendBack) => (sendBack(decline), () => {})],
+  ['has no cleanup function', 1, (sendBack) => sendBack(decline)],
+])('after a retry, a callback that %s has started %d times', async (_, count, begin) => {
+  let starts = 0;
+  const src = fromCallback(({ sendBack }) => (++starts === 1 ? begin(sendBack) : undefined) as never);
+  const on = { decline: { actions: assign(fail) } };
+  const fixture = new ActorHostFixture(createMachine({ invoke: { src }, on } as never));
+  await fixture.start('a');
+  expect(fixture.view('a').status).toBe('error');
+  await fixture.retry('a');
+  expect([starts, fixture.view('a').status]).toEqual([count, 'active']);
+  expect(fixture.logs.some((text) => text.includes("wasn't restarted"))).toBe(count === 1);
+});
