@@ -2,13 +2,9 @@ import type { AnyEventObject } from 'xstate';
 import { getCurrentSnapshot, replaceSnapshot } from '../../../node/xstate/actor-internals.ts';
 import { type Copies, copyData, copyTree } from '../values/copy-data.ts';
 import { isEqualData } from '../values/is-equal-data.ts';
+import type { Loans, Origin } from './effects/committed-state.ts';
 import type { ActionTask, Timer } from './persisted-actor.ts';
 import type { SystemActor } from './system-actor.ts';
-
-/** Follows one of an actor's objects from step to step, after a side effect got a copy of it. */
-export interface Origin {
-  current: object;
-}
 
 /** The origins of the objects that side effects got, and of their copies in the events that they sent. */
 const originsByCopy = new WeakMap<object, Origin>();
@@ -95,21 +91,30 @@ export class DataIsolation {
     return result;
   }
 
-  /** Remembers where the objects of a side effect came from, and returns their origins in order. */
-  lend(copies: Copies): Origin[] {
-    return Array.from(copies, ([current, copy]) => {
+  /** Remembers where the objects of a side effect came from. */
+  lend(copies: Copies): void {
+    for (const [current, copy] of copies) {
       const origin = this.#origins.get(current) ?? { current };
       this.#origins.set(current, origin);
       originsByCopy.set(copy, origin);
-      return origin;
-    });
+    }
   }
 
-  /** Connects the origins of an invocation that a discarded system started to its restored input. */
-  adopt(origins: readonly Origin[], input: unknown): void {
-    for (const [index, current] of listObjects(input).entries()) {
-      const origin = origins[index];
-      if (origin) this.#origins.set(current, Object.assign(origin, { current }));
+  /** Must be called between steps. The result includes what is lent until the next step starts. */
+  getLoans(actors: Iterable<SystemActor>): Loans {
+    const data = new Map(Array.from(actors, (actor) => [actor.sessionId, getData(actor)]));
+    return { origins: this.#origins, data };
+  }
+
+  /** Takes over the loans of a discarded system. The restored data has its objects in the same order. */
+  adopt({ origins, data }: Loans, actors: Iterable<SystemActor>): void {
+    if (origins.size === 0) return;
+    for (const actor of actors) {
+      const committed = listObjects(data.get(actor.sessionId));
+      for (const [index, current] of listObjects(getData(actor)).entries()) {
+        const origin = origins.get(committed[index] as object);
+        if (origin) this.#origins.set(current, Object.assign(origin, { current }));
+      }
     }
   }
 
@@ -158,6 +163,11 @@ export function listObjects(value: unknown): object[] {
   const copies: Copies = new Map();
   copyData(value, copies);
   return [...copies.keys()];
+}
+
+function getData(actor: SystemActor): unknown[] {
+  const { context, input } = getCurrentSnapshot(actor);
+  return [context, input];
 }
 
 const ifEqual = (part: object, other: object | undefined) =>

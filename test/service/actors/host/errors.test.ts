@@ -242,7 +242,9 @@ test.each<[string, number, (sendBack: (event: any) => void) => unknown]>([
   ['has no cleanup function', 1, (sendBack) => sendBack(decline)],
 ])('after a retry, a callback that %s has started %d times', async (_, count, begin) => {
   let starts = 0;
-  const src = fromCallback(({ sendBack }) => (++starts === 1 ? begin(sendBack) : undefined) as never);
+  const src = fromCallback(
+    ({ sendBack }) => (++starts === 1 ? begin(sendBack) : undefined) as never,
+  );
   const on = { decline: { actions: assign(fail) } };
   const fixture = new ActorHostFixture(createMachine({ invoke: { src }, on } as never));
   await fixture.start('a');

@@ -67,6 +67,7 @@ let shipping = createDeferred<void>();
 const ship = (send: (event: any) => void, item: object) =>
   void shipping.promise.then(() => send({ type: 'shipped', item }));
 const report = sendParent(({ context }: any) => ({ type: 'shipped', item: context.item }));
+const cheat = ({ context }: any) => void context.items.shift();
 const routes = {
   'a promise': {
     invoke: {
@@ -103,23 +104,23 @@ const routes = {
 };
 
 test.each([
-  ...Object.keys(routes).map((route) => [route, 'another step']),
+  ...Object.keys(routes).flatMap((route) =>
+    ['another step', 'an eviction', 'a rejected event'].map((incident) => [route, incident]),
+  ),
   ...Object.keys(routes)
     .slice(0, 5)
     .map((route) => [route, 'a restart']),
-  ...Object.keys(routes)
-    .slice(0, 4)
-    .map((route) => [route, 'an eviction']),
 ])("an actor's object keeps its identity through %s and %s", async (route, incident) => {
   shipping = createDeferred();
   const context = () => ({ items: [{ name: 'tea' }, { name: 'tea' }] });
-  const on = { shipped: remove, touch: { actions: assign({}) } };
+  const on = { shipped: remove, touch: { actions: assign({}) }, cheat: { guard: cheat } };
   const orders = new ActorHostFixture(
     createMachine({ context, on, ...routes[route as 'an action'] } as never),
   );
   await orders.start('1');
   if (incident === 'a restart') orders.restart();
   if (incident === 'an eviction') orders.host.evict('1', Infinity);
+  if (incident === 'a rejected event') await orders.send('1', { type: 'cheat' }).catch(() => {});
   await orders.send('1', { type: 'touch' });
   shipping.resolve();
   await orders.pass(5);

@@ -26,6 +26,19 @@ export interface CommittedActor {
   subscribers?: Map<Subscriber, (run: () => void) => void>;
 }
 
+/** Follows one of an actor's objects from step to step, after a side effect got a copy of it. */
+export interface Origin {
+  current: object;
+}
+
+/** Lets a system that restores a committed state recognize the objects that were lent. */
+export interface Loans {
+  /** By committed object. */
+  origins: ReadonlyMap<object, Origin>;
+  /** The committed data of each actor, by `sessionId`. */
+  data: ReadonlyMap<string, unknown>;
+}
+
 /**
  * What side effects see of a durable actor: the last committed snapshot of the root and of each
  * child, and their subscribers.
@@ -40,6 +53,8 @@ export class CommittedState {
   registered: Record<string, AnyActorRef | undefined> = {};
   /** Whether code outside the system may hold a ref to one of its actors. */
   isShared = false;
+  /** The objects of which side effects have copies, as of the last commit that didn't fail the actor. */
+  loans: Loans | undefined;
   /** The root actor's `sessionId`. */
   readonly #key: string;
   readonly #registry: CommittedStateRegistry;
