@@ -10,6 +10,7 @@ test.each([
   ['limits', { work: 2 }],
   ['limits', 2],
   ['renamed', new Map()],
+  ['migrate', () => {}],
   ['migrate', async () => {}],
   ['redact', 'card'],
   ['redact', [/card/]],

@@ -5,11 +5,10 @@ import { assign, createMachine, fromPromise } from 'xstate';
 const version = process.env['VERSION'] ?? '1';
 const isFixed = version === '2';
 
-export const migrate: Migrate | undefined = isFixed
-  ? ({ children }) => ({
-      children: children!.map((child) => ({ ...child, input: child.input * 100 })),
-    })
-  : undefined;
+const toCents: Migrate = ({ children }) => ({
+  children: children!.map((child) => ({ ...child, input: child.input * 100 })),
+});
+export const migrate = isFixed ? { 2: toCents } : undefined;
 
 const call = (src: string) => ({
   invoke: { src, input: isFixed ? 2500 : 25, onDone: { target: 'paid', actions: 'storeTotal' } },

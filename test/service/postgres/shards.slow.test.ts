@@ -187,8 +187,7 @@ describeOnPostgres('a machine with shards', () => {
       });
     const services = await startThree(createVersion('1', 'open'));
     for (const id of ids) await services[0].send(id, { type: 'add' });
-    const migrate = ({ version, context }: any) =>
-      version === '1' ? { context: { balance: 100 * context.balance } } : undefined;
+    const migrate = { 2: ({ context }: any) => ({ context: { balance: 100 * context.balance } }) };
     const next = { default: createVersion('2', 'active'), renamed: { open: 'active' }, migrate };
     for (const [index, old] of [...services].entries()) {
       await old.close();

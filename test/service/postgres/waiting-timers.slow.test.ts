@@ -19,10 +19,10 @@ describeOnPostgres('the timer of a waiting actor', () => {
     const first = await postgres.start(create('1'));
     await first.start('a');
     await first.close();
-    const migrate = () => {
+    const convert = () => {
       if (++calls.migrate === 1) throw new Error('The prices are not loaded yet');
     };
-    await postgres.start({ default: create('2'), migrate });
+    await postgres.start({ default: create('2'), migrate: { 2: convert } });
     await waitUntil(() => calls.bill > 0);
     expect(calls).toEqual({ migrate: 3, step: 2, bill: 1 });
   }, 60_000);

@@ -2,10 +2,16 @@ import type { Migrate } from 'maelstate/client';
 import { createMachine } from 'xstate';
 
 const previous = createMachine({ id: 'order', initial: 'paying', states: { paying: {} } });
-const next = createMachine({ id: 'order', initial: 'cart', states: { cart: {}, charging: {} } });
+const next = createMachine({
+  id: 'order',
+  version: '2',
+  initial: 'cart',
+  states: { cart: {}, charging: {} },
+});
+const isNext = process.env['IS_NEXT'] !== undefined;
 
 /** Two versions of an order machine. Set the `IS_NEXT` environment variable to run the new one. */
-export default process.env['IS_NEXT'] === undefined ? previous : next;
+export default isNext ? next : previous;
 
-export const migrate: Migrate = ({ value }) =>
-  value === 'paying' ? { renamed: 'charging' } : undefined;
+const rename: Migrate = ({ value }) => (value === 'paying' ? { renamed: 'charging' } : undefined);
+export const migrate = isNext ? { 2: rename } : undefined;

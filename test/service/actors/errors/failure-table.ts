@@ -144,7 +144,7 @@ const cells = Object.entries(triggers).flatMap(([trigger, [step, unstorable, cre
   );
 });
 
-const migrate = ({ context: { id } }: any) =>
+const enterBug = ({ context: { id } }: any) =>
   id.startsWith('migration') ? { value: { [id]: 'bug' } } : undefined;
 const relay = createMachine({
   id: 'relay',
@@ -169,6 +169,7 @@ function deploy(version: string): Promise<any> {
     states: { choosing: { always }, rest: { id: 'rest' }, ...states },
   } as never);
   const options = { ...storage, log: (text: string) => logs.push(text), totalTimeoutMs: 60_000 };
+  const migrate = version === '1' ? undefined : { 2: enterBug };
   return serve({ table: { default: machine, migrate }, relay } as never, options);
 }
 

@@ -1,4 +1,4 @@
-// An application whose `migrate` hook throws until a table has loaded. It counts its active actors before and after that.
+// An application whose migration step throws until a table has loaded. It counts its active actors before and after that.
 // Its first five actors can never be migrated, and the others fill more than a page.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from 'maelstate/service';
@@ -20,12 +20,12 @@ await Promise.all(
 await first.close();
 
 const tables: { prices?: { tea: number } } = {};
-const migrate = ({ context }: any) => {
+const addPrice = ({ context }: any) => {
   if (context.isCorrupt) throw new Error('corrupt');
   return { context: { price: tables.prices!.tea } };
 };
 const orders = await serve(
-  { default: createMachine({ id: 'order', version: '2' }), migrate },
+  { default: createMachine({ id: 'order', version: '2' }), migrate: { 2: addPrice } },
   options,
 );
 

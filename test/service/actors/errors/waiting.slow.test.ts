@@ -65,14 +65,16 @@ describe('an actor whose timer step cannot be stored', () => {
   });
 });
 
-test('an actor whose migrate hook throws waits with a masked and bounded reason', async () => {
+test('an actor whose migration step throws waits with a masked and bounded reason', async () => {
   const actors = startActors(createMachine({ version: '1' }));
   await actors.start('a');
   await actors.restart({
     default: createMachine({ version: '2' }),
     redact: ['pin'],
-    migrate() {
-      throw new Error(`Wrong pin: 1234\n${'x'.repeat(10_000)}`);
+    migrate: {
+      2() {
+        throw new Error(`Wrong pin: 1234\n${'x'.repeat(10_000)}`);
+      },
     },
   });
   expect(await actors.get('a')).toMatchObject({
@@ -93,7 +95,7 @@ test('an actor fails if the last event of its invocation cannot be stored', asyn
   });
 });
 
-describe('an actor whose migrate hook threw only at startup', () => {
+describe('an actor whose migration step threw only at startup', () => {
   async function upgrade() {
     const world = { isReady: false, refunds: 0 };
     const config = {
@@ -119,9 +121,11 @@ describe('an actor whose migrate hook threw only at startup', () => {
     await order.send('a', { type: 'pay' });
     await order.restart({
       default: createMachine({ ...config, version: '2' }),
-      migrate(snapshot: any) {
-        if (!world.isReady) throw new Error('not loaded');
-        return snapshot;
+      migrate: {
+        2(snapshot: any) {
+          if (!world.isReady) throw new Error('not loaded');
+          return snapshot;
+        },
       },
     });
     await order.pass(1000);
@@ -147,13 +151,13 @@ describe('an actor whose migrate hook threw only at startup', () => {
 test('end() deletes an actor whose migration was blocked, even if it would now succeed', async () => {
   const actors = startActors(createMachine({ version: '1', initial: 'a', states: { a: {} } }));
   await actors.start('a');
-  const hook: { result?: { value: string } } = {};
+  const fix: { value?: string } = {};
   await actors.restart({
     default: createMachine({ version: '2', initial: 'z', states: { z: {} } }),
-    migrate: () => hook.result as never,
+    migrate: { 2: () => fix },
   });
   expect(await actors.get('a')).toMatchObject({ status: 'waiting' });
-  hook.result = { value: 'z' };
+  fix.value = 'z';
   expect(await actors.end('a')).toMatchObject({ isGone: true });
 });
 
@@ -166,14 +170,14 @@ test.each([true, false])(
       expired: { entry: () => world.releases++ },
     };
     const hold = (version: string) => createMachine({ version, initial: 'held', states });
-    const migrate = () => {
+    const convert = () => {
       world.migrations++;
       if (!world.hasRates) throw new Error('The rates are not loaded');
       return undefined;
     };
     const before = startActors(hold('1'));
     await before.start('a');
-    const holds = await before.restart({ default: hold('2'), migrate });
+    const holds = await before.restart({ default: hold('2'), migrate: { 2: convert } });
     await holds.pass(3000);
     Object.assign(world, { hasRates: isFixed, migrations: 0 });
     await holds.pass(3_600_000);

@@ -125,7 +125,7 @@ async function plan(services: any): Promise<string> {
     join(folder, 'order.mjs'),
     `import { createMachine } from 'xstate';
     export default createMachine({ id: 'order', version: '3', initial: 'rest', states: { rest: {} } });
-    export function migrate() { throw new Error('${MESSAGE}'); }`,
+    export const migrate = { 2() { throw new Error('${MESSAGE}'); }, 3() { throw new Error('${MESSAGE}'); } };`,
   );
   const { stdout, stderr } = await run(['plan', 'order.mjs', '--address', address]);
   server.close();
@@ -140,12 +140,12 @@ function testOutputs(getStorage: () => object): void {
       log: (text: string) => logs.push(text),
       totalTimeoutMs: 60_000,
     };
-    const deploy = (version: string): Promise<any> =>
-      serve({ order: { default: createOrder(version), migrate: fail }, relay } as never, options);
+    const deploy = (version: string, migrate?: object): Promise<any> =>
+      serve({ order: { default: createOrder(version), migrate }, relay } as never, options);
     const first = await deploy('1');
     await first.order.start('migrate');
     await first.close();
-    const services = await deploy('2');
+    const services = await deploy('2', { 2: fail });
     try {
       const replies: Record<string, string> = {};
       for (const { id, trigger } of cells) {

@@ -113,14 +113,14 @@ test.each([
 
 test.each([
   ['renamed', { renamed: { 'v1.0': 'v2.0' } }],
-  ['migrate with renamed', { migrate: () => ({ renamed: 'v2.0.draft' }) }],
-  ['migrate with value', { migrate: () => ({ value: 'v2.0.draft' }) }],
+  ['migrate with renamed', { migrate: { 2: () => ({ renamed: 'v2.0.draft' }) } }],
+  ['migrate with value', { migrate: { 2: () => ({ value: 'v2.0.draft' }) } }],
 ])('%s can name a state whose key has a dot', async (_, exports) => {
   const [before, after] = ['v1.0', 'v2.0'].map((key) => ({
     initial: key,
     states: { v2: {}, [key]: { initial: 'draft', states: { draft: {} } } },
   }));
-  expect(await migrate(before!, after!, exports)).toMatchObject({
+  expect(await migrate(before!, { ...after, version: '2' }, exports)).toMatchObject({
     status: 'active',
     value: { 'v2.0': 'draft' },
   });

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
 import { assign, fromPromise, setup } from 'xstate';
-import type { Migrate } from '../../../../src/service/actors/machine-module.ts';
+import type { MigrationSteps } from '../../../../src/service/actors/machine-module.ts';
 
 const DAY = 24 * 3600 * 1000;
 const MONTH = 30 * DAY;
@@ -27,11 +27,16 @@ function createProvider() {
 }
 
 /**
- * Creates a subscription machine. The second argument names its charging state and its paid state.
+ * Creates a subscription machine. The second argument names its charging and paid states.
  */
-const createSubscription = ({ charge }: ReturnType<typeof createProvider>, [due, paid]: string[]) =>
+const createSubscription = (
+  { charge }: ReturnType<typeof createProvider>,
+  [due, paid]: string[],
+  version: string,
+) =>
   setup({ types: { context: {} as { months: number } }, actors: { charge } }).createMachine({
     id: 'subscription',
+    version,
     context: { months: 0 },
     initial: due as string,
     states: {
@@ -54,26 +59,27 @@ const createSubscription = ({ charge }: ReturnType<typeof createProvider>, [due,
 test('subscriptions are charged once a month and on time across crashes, upgrades, and provider failures', async () => {
   const provider = createProvider();
   const limits = { charge: { concurrency: 10, timeoutMs: 30_000 } };
-  const createModule = (names: string[], before: string[] = []) => {
-    const migrate: Migrate = ({ value }) => {
-      const index = before.indexOf(value as string);
-      return index === -1 ? undefined : { renamed: names[index] as string };
-    };
-    return { default: createSubscription(provider, names), migrate, limits };
+  /** Creates the last of these versions, each of which is given by the names of its states. */
+  const createModule = (...versions: string[][]) => {
+    const migrate: MigrationSteps = {};
+    for (const [index, names] of versions.slice(1).entries())
+      migrate[index + 2] = ({ value }) => {
+        const renamed = names[versions[index]!.indexOf(value as string)];
+        return renamed === undefined ? undefined : { renamed };
+      };
+    const machine = createSubscription(provider, versions.at(-1)!, `${versions.length}`);
+    return { default: machine, migrate, limits };
   };
-  const [first, next] = [
-    ['charging', 'active'],
-    ['billing', 'subscribed'],
-  ];
-  let subscriptions = startActors(createModule(first as string[]));
+  const first = ['charging', 'active'];
+  const next = ['billing', 'subscribed'];
+  let subscriptions = startActors(createModule(first));
   for (let id = 0; id < CUSTOMERS; id++) await subscriptions.start(`${id}`);
   for (let kill = 0; kill < 50; kill++) {
     // Concentrate the crashes around the end of each month, when the charges run.
     await subscriptions.pass(kill % 5 === 0 ? MONTH - 4 * 20_000 : 20_000);
-    if (kill === 21)
-      subscriptions = await subscriptions.restart(createModule(next as string[], first));
+    if (kill === 21) subscriptions = await subscriptions.restart(createModule(first, next));
     else if (kill === 33)
-      subscriptions = await subscriptions.restart(createModule(first as string[], next));
+      subscriptions = await subscriptions.restart(createModule(first, next, first));
     else await subscriptions.restart();
   }
   await subscriptions.pass(DAY);

@@ -294,12 +294,6 @@ const cases: Record<string, Case> = {
     module: { renamed: { open: 'free', 'free.after.86400000': 'free.after.172800000' } },
     expected: { value: 'cancelled' },
   },
-  'the hook throws for a state that was renamed': {
-    old: open({}),
-    next: order({ initial: 'free', states: { free: {} } }),
-    module: { migrate: () => JSON.parse('?') },
-    expected: /The migrate function threw .*renamed = { 'open': 'free' }/,
-  },
   'renamed maps a timer whose target changes': {
     old: open({ after: { [DAY]: 'reminded' } }),
     next: open({ after: { [DAY]: 'cancelled' } }),
