@@ -151,11 +151,14 @@ export class DataIsolation {
 export function copySentEvent(event: AnyEventObject): AnyEventObject {
   const copies: Copies = new Map();
   const result = copyData(event, copies);
-  for (const [part, copy] of copies) {
-    const origin = originsByCopy.get(part);
-    if (origin) originsByCopy.set(copy, origin);
-  }
+  for (const [part, copy] of copies) inheritOrigin(part, copy);
   return result;
+}
+
+/** Lets a copy of a side effect's object stand for the same object of the actor. */
+export function inheritOrigin(part: object, copy: object): void {
+  const origin = originsByCopy.get(part);
+  if (origin) originsByCopy.set(copy, origin);
 }
 
 /** Lists the objects that a copy of a value would replace, in the order in which it would. */

@@ -127,6 +127,17 @@ test.each([
   expect(orders.view('1').context).toEqual({ items: [{ name: 'tea' }] });
 });
 
+test('an object with an actor ref keeps its identity through a promise and an eviction', async () => {
+  shipping = createDeferred();
+  const context = ({ self }: any) => ({ items: [{ owner: self }] });
+  const orders = new ActorHostFixture(createMachine({ context, ...routes['a promise'] } as never));
+  await orders.start('1');
+  orders.host.evict('1', Infinity);
+  shipping.resolve();
+  await orders.pass(0);
+  expect(orders.view('1').context).toEqual({ items: [] });
+});
+
 test("a callback's reply doesn't overtake its earlier event", async () => {
   let send = (_type: string) => {};
   const src = fromCallback(({ sendBack, receive }) => {

@@ -1,4 +1,5 @@
 import { isObject, isPlainObject } from '../../values/properties.ts';
+import { inheritOrigin } from '../data-isolation.ts';
 import { isActor } from '../persisted-actor.ts';
 
 /** How deep in an event's plain objects and arrays an actor ref is found. */
@@ -29,8 +30,10 @@ export function rebindActorRefs<T extends object>(
       copy ??= Array.isArray(value) ? value.slice() : { ...value };
       Reflect.set(copy, key, rebound);
     }
-    if (copy) results.set(value, copy);
-    return copy ?? value;
+    if (!copy) return value;
+    results.set(value, copy);
+    inheritOrigin(value, copy);
+    return copy;
   };
   try {
     return rebind(event, 0) as T;
