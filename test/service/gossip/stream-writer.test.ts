@@ -17,9 +17,9 @@ import { SimulatedJetStream } from './simulation/simulated-jetstream.ts';
 const map = lastWriterWins<string>();
 
 /** Returns the node, reader, and writer of a new process. */
-function connect(server: SimulatedJetStream, request: Function) {
+function connect(server: SimulatedJetStream, request: Function, maxPayload = 1600) {
   const publish = (subject: string, text: string) => server.handle(subject, '', Buffer.from(text));
-  const connection = { request, info: { jetstream: true, max_payload: 1600 } };
+  const connection = { request, info: { jetstream: true, max_payload: maxPayload } };
   const stream = new JetStream({ cluster: 'test', connection, publish, createHeaders } as any);
   const node = {
     log: map.nothing as MapLog,
@@ -132,4 +132,26 @@ test("a stream doesn't grow if each write needs a checkpoint, however slow delet
     await writer.deleteReplaced(0);
   }
   expect(server.messages.length).toBeLessThan(40);
+});
+
+test("a map's checkpoint is due after 25,000 entries, even if the writer hasn't read them back", async () => {
+  const server = new SimulatedJetStream('working');
+  server.messages = [];
+  const request = async (subject: string, data: Buffer) => {
+    const body = server.handle(subject, '', Buffer.from(data));
+    return { json: () => body };
+  };
+  const { node, reader, writer } = connect(server, request, 1e6);
+  await reader.read();
+  async function write(count: number) {
+    const entry = map.entryOf(node.log, { key: 'value' }, 'a:0')!;
+    const range = { origin: 'a:0', upTo: node.log.size + count, values: Array(count).fill(entry) };
+    node.log = node.log.merge([range]);
+    writer.post(range);
+    await writer.append();
+    return writer.isCheckpointDue(true);
+  }
+  expect([await write(25_000), await write(1)]).toEqual([false, true]);
+  await writer.compact(() => true);
+  expect(await write(1)).toBe(false);
 });

@@ -42,6 +42,8 @@ export interface View {
   position: number;
   /** The checkpoint and the messages on `entries` have at least these entries. */
   version: Record<string, number>;
+  /** The checkpoint has these entries. */
+  checkpointVersion?: VersionVector | undefined;
   /** The cost of reading the messages after the checkpoint. */
   tailBytes: number;
   /** Since when the stream may hold a value that no read can return. */
@@ -139,7 +141,14 @@ export class StreamReader {
       );
     }
     const staleAt = map?.nextExpiryMs ?? Infinity;
-    return { ...empty, checkpoint, position: through, version: { ...version }, staleAt };
+    return {
+      ...empty,
+      checkpoint,
+      checkpointVersion: version,
+      position: through,
+      version: { ...version },
+      staleAt,
+    };
   }
 
   async #readTail(view: View): Promise<void> {

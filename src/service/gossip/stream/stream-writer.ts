@@ -4,6 +4,7 @@ import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import type {
   EntryRange,
   ReplicatedLog,
+  VersionVector,
 } from '../../../replication/gossip/crdts/replicated-log.ts';
 import { MAX_HISTORY_MS } from '../../../replication/gossip/storage/erasure.ts';
 import { encodeMessage, encodeParts } from './format.ts';
@@ -18,6 +19,13 @@ import {
 
 /** The messages after a checkpoint can take this much room, or as much as the checkpoint. */
 const MIN_TAIL_BYTES = 1e6;
+
+/**
+ * A start spends as much time on an entry of the tail as on a key of the checkpoint. So the tail of a map
+ * also ends after this many entries, or about a quarter as many as a larger map has small keys.
+ */
+const MIN_TAIL_ENTRIES = 25_000;
+const CHECKPOINT_BYTES_PER_TAIL_ENTRY = 500;
 
 /** Keeps a writer whose clock is behind from causing one checkpoint after another. */
 const MIN_CHECKPOINT_AGE_MS = 5 * 60_000;
@@ -62,10 +70,7 @@ export class StreamWriter {
 
   /** Returns the number of entries of `version` that may be missing from the stream. */
   countMissing(version = this.#node.getLog().version()): number {
-    const stored = this.#reader.view?.version ?? {};
-    let count = 0;
-    for (const origin in version) count += Math.max(0, version[origin]! - (stored[origin] ?? 0));
-    return count;
+    return countBeyond(version, this.#reader.view?.version);
   }
 
   /** Stores the entries that are missing from the stream, as a checkpoint if they are dropped or too large. */
@@ -115,7 +120,11 @@ export class StreamWriter {
     if (!view) return false;
     const { tailBytes, checkpoint, staleAt, position, checkpointSeq, state } = view;
     const factor = isHub ? 1 : FOLLOWER_TAIL_FACTOR;
-    if (tailBytes > factor * Math.max(MIN_TAIL_BYTES, checkpoint?.parts.bytes ?? 0)) return true;
+    const bytes = checkpoint?.parts.bytes ?? 0;
+    if (tailBytes > factor * Math.max(MIN_TAIL_BYTES, bytes)) return true;
+    const tailEntries = countBeyond(view.version, view.checkpointVersion);
+    const maxEntries = Math.max(MIN_TAIL_ENTRIES, bytes / CHECKPOINT_BYTES_PER_TAIL_ENTRY);
+    if (this.#erases && tailEntries > factor * maxEntries) return true;
     if (position - Math.max(checkpointSeq, state.first) > (factor * MAX_STREAM_MESSAGES) / 2)
       return true;
     const now = wallClock() - (isHub ? 0 : FOLLOWER_DELAY_MS);
@@ -206,6 +215,13 @@ export class StreamWriter {
     }
     return batch;
   }
+}
+
+/** Returns the number of entries that `version` counts, and `base` doesn't. */
+function countBeyond(version: VersionVector, base: VersionVector = {}): number {
+  let count = 0;
+  for (const origin in version) count += Math.max(0, version[origin]! - (base[origin] ?? 0));
+  return count;
 }
 
 /** Returns the stream's size relative to the limits for copies. */
