@@ -38,6 +38,26 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
       .finally(() => connection.close());
   }
 
+  async function startThreeServers(config = '') {
+    const routes = await Promise.all(
+      [0, 1, 2].map(async () => `nats://127.0.0.1:${await findFreePort()}`),
+    );
+    const servers = await Promise.all(
+      routes.map((route, index) => {
+        const settings = `name: test, listen: "${new URL(route).host}", routes: ${JSON.stringify(routes)}`;
+        return startServer(`server_name: s${index}\ncluster { ${settings} }\n${config}`);
+      }),
+    );
+    await waitUntil(() => withStreams(servers[0]!, async () => true).catch(() => false));
+    return servers;
+  }
+
+  const hasThreeReplicas = (server: NatsServer) =>
+    withStreams<any>(server, (streams) => streams.info('maelstate-app')).then(
+      ({ cluster }) => cluster.replicas?.filter(({ current }: any) => current).length === 2,
+      () => false,
+    );
+
   function createCluster(nats: string, options?: Partial<AppOptions>) {
     const all: AppProcess[] = [];
     async function start() {
@@ -115,38 +135,64 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
 
   if (isThorough)
     test('loses no write while three servers and the processes restart, and it scales to zero', async () => {
-      const routes = await Promise.all(
-        [0, 1, 2].map(async () => `nats://127.0.0.1:${await findFreePort()}`),
-      );
-      const servers = await Promise.all(
-        routes.map((route, index) => {
-          const settings = `name: test, listen: "${new URL(route).host}", routes: ${JSON.stringify(routes)}`;
-          return startServer(`server_name: s${index}\ncluster { ${settings} }`);
-        }),
-      );
+      const servers = await startThreeServers();
       const { start, listAcknowledged, listMissing } = createCluster(
         servers.map(({ url }) => url).join(),
       );
-      const hasThreeReplicas = async () => {
-        const { cluster } = await withStreams<any>(servers[0]!, (streams) =>
-          streams.info('maelstate-app'),
-        );
-        return cluster.replicas.filter(({ current }: any) => current).length === 2;
-      };
-      await waitUntil(() => withStreams(servers[0]!, async () => true).catch(() => false));
       const apps = [await start(), await start(), await start()];
       for (const [index, server] of servers.entries()) {
-        await waitUntil(() => hasThreeReplicas().catch(() => false));
+        await waitUntil(() => hasThreeReplicas(servers[0]!));
         await server.kill();
         const old = apps[index]!;
         apps[index] = await start();
         expect(await old.stop('SIGTERM')).toBe(0);
         await server.restart();
       }
-      await waitUntil(() => hasThreeReplicas().catch(() => false));
+      await waitUntil(() => hasThreeReplicas(servers[0]!));
       expect(await Promise.all(apps.map((app) => app.stop('SIGTERM')))).toEqual([0, 0, 0]);
       const acknowledged = listAcknowledged();
       expect(await listMissing(await start(), acknowledged)).toEqual([]);
+    }, 300_000);
+
+  if (isThorough)
+    test('adds the replicas of a stream that was created while a server was down', async () => {
+      const limited = `{ user: limited, password: p, permissions: { publish: { deny: "$JS.API.STREAM.UPDATE.*" } } }`;
+      const servers = await startThreeServers(
+        `no_auth_user: all\nauthorization { users: [{ user: all, password: p }, ${limited}] }`,
+      );
+      const lines: string[] = [];
+      const grep = (text: string) => lines.filter((line) => line.includes(text));
+      const start = async (nats: string) => {
+        const log = (line: string) => void lines.push(line);
+        const map = await serve(sharedMap(), { ...alone(servers[0]!), nats, log });
+        cleanups.push(() => map.close());
+        return map;
+      };
+      // Unlike a kill, this tells the other servers at once that it is offline.
+      await servers[2]!.kill('SIGINT');
+      const env = { ...process.env, NATS_USER: 'limited', NATS_PASSWORD: 'p' };
+      const credentials = jest.replaceProperty(process, 'env', env);
+      const denied = await start(servers[0]!.url).finally(() => credentials.restore());
+      await waitUntil(() => grep('no permission for $JS.API.STREAM.UPDATE').length === 1);
+      await denied.set('first', 1);
+      await denied.close();
+
+      const map = await start(servers[0]!.url);
+      await waitUntil(() => grep('has only one replica').length === 2);
+      await map.set('second', 2);
+      const { cluster } = await withStreams<any>(servers[0]!, (streams) =>
+        streams.info('maelstate-app'),
+      );
+      await servers[2]!.restart();
+      await waitUntil(() => hasThreeReplicas(servers[0]!));
+      await map.close();
+      expect([grep('only one replica').length, grep('now has three').length]).toEqual([2, 1]);
+
+      await servers[Number(cluster.leader.slice(1))]!.kill();
+      expect(await (await start(servers[2]!.url)).entries()).toEqual([
+        ['first', 1],
+        ['second', 2],
+      ]);
     }, 300_000);
 
   test("erases a deleted and an expired value from the server's files within an hour", async () => {

@@ -44,10 +44,10 @@ export class NatsServer {
     return server;
   }
 
-  /** Kills the server with SIGKILL to simulate a crash. */
-  async kill(): Promise<void> {
+  /** Kills the server. The default signal simulates a crash. */
+  async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     if (!this.#child || (this.#child.exitCode ?? this.#child.signalCode) !== null) return;
-    this.#child.kill('SIGKILL');
+    this.#child.kill(signal);
     await once(this.#child, 'exit');
   }
 

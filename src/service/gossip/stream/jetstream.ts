@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { ApiError, PubAck, StreamInfo } from '@nats-io/jetstream';
+import type { ApiError, PubAck, StreamConfig, StreamInfo } from '@nats-io/jetstream';
 import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 
 /** The first timeout of a request. It doubles after each miss, because a large message may need longer. */
@@ -8,6 +8,9 @@ const MAX_TIMEOUT_MS = 16_000;
 
 /** A response has the message as Base64, so a message also stays below half of `max_payload`. */
 const MAX_MESSAGE_BYTES = 512 * 1024;
+
+/** The fewest replicas with which a stream outlasts the loss of a server. */
+const REPLICAS = 3;
 
 /** JetStream's error codes. */
 const NO_MESSAGE = 10_037;
@@ -33,6 +36,8 @@ export interface StreamState {
   bytes: number;
   /** The origins that have messages on `copies.ORIGIN`. */
   copyOrigins: string[];
+  /** The stream's settings, if it has only one replica although JetStream is clustered. */
+  unreplicated: StreamConfig | undefined;
 }
 
 /** A stream's name has at most 255 characters. */
@@ -74,7 +79,7 @@ export class JetStream {
    */
   async inspect(): Promise<StreamState | undefined> {
     const copies = `${this.#prefix}copies.`;
-    const { error, created, state, cluster } = await this.#call<StreamInfo>('INFO', {
+    const { error, created, config, state, cluster } = await this.#call<StreamInfo>('INFO', {
       subjects_filter: `${copies}*`,
     }).catch((reason: unknown) => this.#explain(reason));
     if (error?.err_code === NO_STREAM) return undefined;
@@ -89,19 +94,35 @@ export class JetStream {
       last: state.last_seq,
       bytes: state.bytes,
       copyOrigins: Object.keys(state.subjects ?? {}).map((subject) => subject.slice(copies.length)),
+      unreplicated: cluster?.name && config.num_replicas === 1 ? config : undefined,
     };
   }
 
   /** A full stream rejects new messages, because each message depends on the older ones. */
   async create(): Promise<void> {
     const config = { name: this.name, subjects: [`${this.#prefix}>`], discard: 'new' };
-    for (let replicas = this.#wire.connection.info?.cluster ? 3 : 1; ; replicas = 1) {
+    for (let replicas = this.#wire.connection.info?.cluster ? REPLICAS : 1; ; replicas = 1) {
       const { error } = await this.#call('CREATE', { ...config, num_replicas: replicas }).catch(
         (reason: unknown) => this.#explain(reason),
       );
       if (!error || (await this.inspect())) return; // Another process may have been faster.
       if (replicas === 1) throw new Error(error.description);
     }
+  }
+
+  /** Adds the replicas that the cluster couldn't place at first. Returns whether any were missing. */
+  async replicate(): Promise<boolean> {
+    // Some servers accept the update while the only replica is offline, and then lose its messages.
+    const config = (await this.inspect())?.unreplicated;
+    if (!config) return false;
+    const { error } = await this.#call('UPDATE', { ...config, num_replicas: REPLICAS }).catch(
+      (reason: unknown) => {
+        if (!hasName(reason, 'PermissionViolationError')) throw reason;
+        throw new NoJetStreamError(`no permission for $JS.API.STREAM.UPDATE.${this.name}`);
+      },
+    );
+    if (error) throw new Error(error.description);
+    return true;
   }
 
   /** Returns the message's sequence number, or `undefined` if the subject's last one isn't `after`. */

@@ -7,13 +7,13 @@ import { NoJetStreamError } from './jetstream.ts';
 export const APPEND_INTERVAL_MS = 250;
 
 /** How often each process reads the stream. It then appends what the hub has failed to append. */
-const READ_INTERVAL_MS = 5000;
+export const READ_INTERVAL_MS = 5000;
 
 /** The first delay after a failure. It doubles up to `READ_INTERVAL_MS`. */
 export const RETRY_MS = 500;
 
 /** The server logs each denied request. */
-const UNAVAILABLE_RETRY_MS = 60_000;
+export const UNAVAILABLE_RETRY_MS = 60_000;
 
 /** The steps of the machine, which runs one at a time. */
 export interface StreamSteps {

@@ -12,7 +12,14 @@ import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { realClock } from '../../fake-timers.ts';
 import type { ProgressTracker } from '../progress-tracker.ts';
 import { JetStream, NoJetStreamError } from './jetstream.ts';
-import { APPEND_INTERVAL_MS, classify, RETRY_MS, streamMachine } from './stream-machine.ts';
+import {
+  APPEND_INTERVAL_MS,
+  classify,
+  READ_INTERVAL_MS,
+  RETRY_MS,
+  streamMachine,
+  UNAVAILABLE_RETRY_MS,
+} from './stream-machine.ts';
 import { type StreamNode, StreamReader } from './stream-reader.ts';
 import { StreamWriter } from './stream-writer.ts';
 
@@ -38,6 +45,8 @@ export class StreamSync {
   /** The node's version at the last two reads. The hub has had the time to append the older one. */
   #versions: [older: VersionVector, newer: VersionVector] = [{}, {}];
   #hasRead = false;
+  /** The earliest time of the next attempt to add replicas. It is 0 until an attempt has failed. */
+  #replicateAt = 0;
   /** The first call of `flush` ends `running`. From `overdue` on, it no longer retries. */
   #phase: 'running' | 'closing' | 'overdue' = 'running';
 
@@ -76,6 +85,11 @@ export class StreamSync {
   /** Whether a copy has a chance to be stored. */
   get acceptsCopies(): boolean {
     return this.#reader.view !== undefined && !(this.#problem instanceof UsageError);
+  }
+
+  /** Whether the last attempt to use the stream has failed. */
+  get isFailing(): boolean {
+    return this.#problem !== undefined;
   }
 
   /** Starts the background work, unless it has started. */
@@ -169,6 +183,26 @@ export class StreamSync {
     await this.#reader.read(mayWait ? () => delay(RETRY_MS, undefined, { ref: false }) : undefined);
     this.#hasRead = true;
     this.#versions = [this.#versions[1], this.#options.getLog().version()];
+    void this.#replicate();
+  }
+
+  /** Only the hub does this, because concurrent updates could select different servers. */
+  async #replicate(): Promise<void> {
+    const { isHub, log } = this.#options;
+    const dueAt = this.#replicateAt;
+    const isDue = this.#phase === 'running' && performance.now() >= dueAt;
+    if (!this.#reader.view?.state.unreplicated || !isDue || !isHub()) return;
+    const name = `The JetStream stream ${this.#stream.name}`;
+    this.#replicateAt = Infinity;
+    try {
+      if (await this.#stream.replicate()) log(`${name} now has three replicas`);
+      this.#replicateAt = 0;
+    } catch (error) {
+      const isDenied = error instanceof NoJetStreamError;
+      this.#replicateAt = performance.now() + (isDenied ? UNAVAILABLE_RETRY_MS : READ_INTERVAL_MS);
+      const text = `${name} has only one replica, so the loss of its server can lose data. It gets three as soon as NATS allows that: ${(error as Error).message}`;
+      if (dueAt === 0 && this.#phase === 'running') log(text, 'warning');
+    }
   }
 
   async #write(): Promise<void> {
