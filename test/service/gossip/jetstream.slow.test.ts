@@ -168,7 +168,7 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
         cleanups.push(() => map.close());
         return map;
       };
-      // Unlike a kill, this tells the other servers at once that it is offline.
+      // Unlike a kill, this immediately tells the other servers that it is offline.
       await servers[2]!.kill('SIGINT');
       const env = { ...process.env, NATS_USER: 'limited', NATS_PASSWORD: 'p' };
       const credentials = jest.replaceProperty(process, 'env', env);

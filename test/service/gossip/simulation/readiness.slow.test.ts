@@ -168,3 +168,38 @@ test("a new process doesn't catch up with a peer that stops before it has loaded
   world.nats.jetstream.mode = 'working';
   expect((await whenReady(process)).hasData).toBe(true);
 });
+
+describe.each(['open', 'fixed'])(
+  'a process with %s membership that waits for JetStream',
+  (membership) => {
+    const getOptions = (id: string) => ({ serve: membership === 'open' ? {} : { id, nodes: IDS } });
+    let source: SimulatedProcess;
+    let process: SimulatedProcess;
+
+    beforeEach(async () => {
+      world = new World(build, { jetstream: 'working' });
+      source = await world.join({ ...getOptions('n0'), bytesPerMs: 50 });
+      for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
+      await world.run(30_000);
+      world.nats.jetstream.mode = 'down';
+      source.cut();
+      process = world.start(getOptions('n1'));
+      await world.run(30_000);
+      source.isCut = false;
+    });
+
+    test('catches up with a ready peer that appears later', async () => {
+      expect(process.service).toBeUndefined();
+      expect(await whenReady(process)).toEqual(COMPLETE);
+    });
+
+    test('waits for JetStream again if that peer dies first', async () => {
+      await world.waitUntil(() => process.service);
+      source.kill();
+      await world.run(30_000);
+      expect(await process.isReady()).toBe(false);
+      world.nats.jetstream.mode = 'working';
+      expect((await whenReady(process)).hasData).toBe(true);
+    });
+  },
+);
