@@ -35,3 +35,19 @@ it.each([
   expect(cluster.getStatus(2).hub).toBe('n0');
   expect(cluster.readKeys(0)).toHaveLength(5);
 });
+
+it.each([500, 5000, 30_000])(
+  'a write bypasses a hub that restarts every %d ms without completing a sync',
+  (periodMs) => {
+    const cluster = new ServiceCluster(4, { hasDisks: true });
+    cluster.run(6000);
+    cluster.hosts[0]!.syncMs = 2 * periodMs;
+    cluster.put(3, 'key');
+    for (let count = 0; count < 4; count++) {
+      cluster.run(periodMs);
+      cluster.start(0);
+    }
+    cluster.run(400);
+    expect([0, 1, 2].map((node) => cluster.readKeys(node))).toEqual([[], ['key'], ['key']]);
+  },
+);
