@@ -30,6 +30,8 @@ interface Scenario {
   hasDisks: boolean;
   /** `[a, b]` means that `a` doesn't list `b`. */
   omissions: number[][];
+  /** Whether the network drops every `suspect` in the first 10 s of the faults. */
+  losesSuspects?: boolean;
   crash?:
     | {
         node: number;
@@ -44,7 +46,7 @@ interface Scenario {
 const range = (count: number) => Array.from({ length: count }, (_, index) => index);
 
 /** Runs a scenario. Returns the writes that are missing after the deadline, and the number of crashes. */
-function run({ nodeCount, hasDisks, omissions, crash, erased }: Scenario) {
+function run({ nodeCount, hasDisks, omissions, losesSuspects, crash, erased }: Scenario) {
   const options = { nodeCount, hasDisks, isService: true, memoryLimit: 1_000_000 };
   const cluster = new GossipCluster(node, options);
   const nodes = range(nodeCount);
@@ -65,8 +67,10 @@ function run({ nodeCount, hasDisks, omissions, crash, erased }: Scenario) {
   }
 
   let crashes = 0;
-  cluster.getDelays = (from, to, { news, values }) => {
+  const lossEndsAt = cluster.time + (losesSuspects ? 10_000 : 0);
+  cluster.getDelays = (from, to, { type, news, values }) => {
     if (!lists(from, to) || !lists(to, from)) return [];
+    if (type === 'suspect' && cluster.time < lossEndsAt) return [];
     const isFatal = {
       'receiving entries': to === crash?.node && (news || values),
       'sending entries': from === crash?.node && (news || values),
@@ -89,7 +93,7 @@ function run({ nodeCount, hasDisks, omissions, crash, erased }: Scenario) {
   }
   const healthy = nodes.filter((index) => index !== crash?.node);
   for (const index of healthy) cluster.ask(index, { type: 'put', key: `n${index}`, length: 1 });
-  cluster.run(DEADLINE_MS);
+  cluster.run(lossEndsAt + DEADLINE_MS - cluster.time);
 
   const missing = healthy.flatMap((reader) => {
     const component = new Set([reader]);
@@ -124,6 +128,14 @@ it.each([
   expect(run({ nodeCount: 4, hasDisks: true, omissions }).missing).toEqual([]);
 });
 
+it.each([false, true])(
+  'two followers link if only they can join their primary hubs (lost suspects: %s)',
+  (losesSuspects) => {
+    const omissions = ['01', '10', '21', '30'].map((pair) => [...pair].map(Number));
+    expect(run({ nodeCount: 4, hasDisks: true, omissions, losesSuspects }).missing).toEqual([]);
+  },
+);
+
 const generatedScenario = fc.integer({ min: 4, max: 6 }).chain((nodeCount) => {
   const pairs = range(nodeCount).flatMap((b) => range(b).map((a) => [a, b] as const));
   const anyNode = fc.nat(nodeCount - 1);
@@ -144,6 +156,13 @@ const generatedScenario = fc.integer({ min: 4, max: 6 }).chain((nodeCount) => {
       );
     }),
   );
+  // Independent omissions rarely produce two primary hubs that list each other's followers.
+  const twoHubs = fc.tuple(
+    fc.constant([[1, 0]]),
+    fc.subarray([[0, 1]]),
+    ...range(nodeCount - 2).map((index) => fc.nat(1).map((hub) => [[index + 2, hub]])),
+    fc.subarray(pairs.filter(([a]) => a > 1).map(([a, b]) => [a, b])),
+  );
   const crash = fc.record({
     node: fc.oneof(fc.nat(1), anyNode),
     on: fc.constantFrom(...triggers),
@@ -152,7 +171,8 @@ const generatedScenario = fc.integer({ min: 4, max: 6 }).chain((nodeCount) => {
   return fc
     .record({
       hasDisks: fc.boolean(),
-      omissions: fc.oneof(fc.constant([]), omissions, omissions),
+      omissions: fc.oneof(fc.constant([]), omissions, omissions, twoHubs, twoHubs),
+      losesSuspects: fc.boolean(),
       crash: fc.option(crash, { nil: undefined, freq: 3 }),
       erased: fc.option(anyNode, { nil: undefined, freq: 3 }),
     })

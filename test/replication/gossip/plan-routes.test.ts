@@ -19,6 +19,16 @@ it.each<[string, Peer[], { hub?: string; links: string; unreached?: string }]>([
     { hub: 'n0', links: 'n0', unreached: 'n10' },
   ],
   [
+    'links to a node that its hub misses if that node has sent suspect',
+    [responding('n0', 'n2', 'n10'), { ...responding('n10'), hasSuspected: true }],
+    { hub: 'n0', links: 'n0 n10', unreached: 'n2' },
+  ],
+  [
+    'drops that link once its hub reaches the node',
+    [responding('n0'), { ...responding('n10'), hasSuspected: true }],
+    { hub: 'n0', links: 'n0' },
+  ],
+  [
     'needs no more links if its hub reaches the primary hub',
     [lost('n0'), responding('n2', 'n3', 'n10')],
     { hub: 'n2', links: 'n0 n2', unreached: 'n10' },

@@ -20,6 +20,8 @@ export interface RoutingState extends Routes {
   graceEndsAt: number;
   /** Whether `unreached` has changed since the last round. */
   owesReport: boolean;
+  /** When a service's node last repeated its `suspect` messages. */
+  suspectedAt?: number;
 }
 
 type Router = RoutingState & Pick<NodeInput, 'nodeId' | 'nodeIds'>;
