@@ -6,7 +6,7 @@ import { AppProcess, LARGE_KEYS } from './app-process.ts';
 /*
  * Runs real processes without disks through a list of steps, while each of them writes new keys. The
  * oracle knows only what the processes acknowledged and what their reads return. After a process ends,
- * every acknowledged key must be in a remaining process, unless docs/reference/service-limits.md
+ * every acknowledged key must be in a remaining process, unless docs/reference/gossip-limits.md
  * names the situation. A key that stays in any process must reach all of them in the end.
  */
 

@@ -1,6 +1,6 @@
 /*
  * The oracle of the generated test. It knows what the scenario did, and what each process has reported in
- * its replies, `/ready`, `/status`, and log. Its rules come from docs/reference/service-limits.md.
+ * its replies, `/ready`, `/status`, and log. Its rules come from docs/reference/gossip-limits.md.
  *
  * A _fact_ is `uN`, the creation of that key, or `dN`, its deletion. A deletion also writes the key
  * `dN`, so a process that has once known a fact must always know it.
