@@ -8,7 +8,7 @@ import {
   type ActorDetails,
   LONG_POLL_MS,
   type WatchResponse,
-} from '../service/actors/queries/follow-actor.ts';
+} from '../service/actors/api/follow-actor.ts';
 
 /** How long to wait for an actor that has no timer and doesn't change. */
 const MAX_IDLE_MS = 30 * 24 * 3_600_000;

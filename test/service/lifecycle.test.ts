@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { createActor, fromCallback, fromPromise, SimulatedClock } from 'xstate';
-import { lifecycleMachine } from '../../src/service/lifecycle.ts';
+import { lifecycleMachine } from '../../src/service/lifecycle/lifecycle.ts';
 
 /** Starts the lifecycle machine with invocations that the test settles by calling `finish`. */
 function startLifecycle() {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { RpcError } from 'maelstate';
-import { LocalRequests } from '../../src/service/local-requests.ts';
+import { LocalRequests } from '../../src/service/common/local-requests.ts';
 
 function createStartingNode() {
   const node = { isRunning: false };

@@ -5,10 +5,10 @@ import { createMachine, log, sendTo } from 'xstate';
 import { escapeLogMessage } from '../../src/node/runtime/log-text.ts';
 import { RpcError } from '../../src/node/api/rpc-error.ts';
 import { createLog } from '../../src/node/runtime/log.ts';
-import { PromiseMetrics } from '../../src/service/actors/host/effects/promise-metrics.ts';
-import { actorRef } from '../../src/service/actors/messaging/reference.ts';
+import { PromiseMetrics } from '../../src/service/actors/host/environment/promise-metrics.ts';
+import { actorRef } from '../../src/service/actors/api/reference.ts';
 import { sendEvents } from '../../src/service/http/event-stream.ts';
-import { counterMetric, formatPrometheusText } from '../../src/service/http/metric.ts';
+import { counterMetric, formatPrometheusText } from '../../src/service/common/metric.ts';
 
 const RAW = 'a\u001B[2J\r\n\u009B\u202Eb';
 const ESCAPED = String.raw`a\u001b[2J\r\n\u009b\u202eb`;

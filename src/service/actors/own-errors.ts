@@ -2,7 +2,7 @@ import { RpcError } from '../../node/api/rpc-error.ts';
 import { UnreadableLogError } from '../../node/storage/format.ts';
 import { InvalidExportError, UsageError } from '../../node/wire/usage-error.ts';
 import { DeniedActorsError } from '../client/transports/client-transport.ts';
-import { RejectedWriteError } from './host/actor-writer.ts';
+import { RejectedWriteError } from './host/environment/actor-writer.ts';
 import { MachineError } from './host/commands/machine-error.ts';
 import { RequestTooLargeError } from './messaging/service-registry.ts';
 import { MigrationMismatchError } from './migration/versions/machine-change.ts';

@@ -2,8 +2,8 @@ import type { Context } from 'hono';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { errorCodes } from '../../node/wire/error-codes.ts';
 import type { Body } from '../../node/wire/message.ts';
-import { createEncodingErrorBody } from '../encoding-error.ts';
-import type { ClientRequestId } from '../local-requests.ts';
+import { createEncodingErrorBody } from '../common/encoding-error.ts';
+import type { ClientRequestId } from '../common/local-requests.ts';
 import { encodeJsonBody } from './encode-json-body.ts';
 
 /** HTTP status for each Maelstrom error code. Unlisted codes map to 409. */

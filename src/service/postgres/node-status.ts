@@ -1,13 +1,11 @@
 import type { Metric } from '../../node/api/metric.ts';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
-import type { ActorProgram } from '../actors/actor-storage.ts';
-import { gaugeMetric } from '../http/metric.ts';
+import type { ActorProgram } from '../actors/backend/actor-storage.ts';
+import { gaugeMetric } from '../common/metric.ts';
 import type { Owner } from './owner/owner.ts';
 import type { Shard } from './shard.ts';
+import { ENGINE_VERSION } from './tables/header.ts';
 import type { Tables } from './tables/schema.ts';
-
-/** The Raft engine version whose client protocol this back end implements. */
-export const ENGINE_VERSION = 3;
 
 const sum = (numbers: readonly number[]) => numbers.reduce((total, number) => total + number, 0);
 

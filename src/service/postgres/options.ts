@@ -1,8 +1,8 @@
 import type { TSchema } from 'typebox';
 import type { NodeDefinition } from '../../node/api/define-node.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import { SLOT_COUNT } from '../actors/messaging/slot.ts';
-import type { ServiceStartOptions } from '../start-options.ts';
+import { SLOT_COUNT } from '../actors/state/slot.ts';
+import type { ServiceStartOptions } from '../lifecycle/start-options.ts';
 
 /** Returns an option's name as the user writes it. */
 export type OptionNamer = (option: keyof ServiceStartOptions | 'dataDir') => string;

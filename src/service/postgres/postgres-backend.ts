@@ -3,9 +3,13 @@ import type { NodeDefinition } from '../../node/api/define-node.ts';
 import type { Log } from '../../node/api/log.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { now } from '../../node/runtime/process-environment.ts';
-import type { ActorProgram } from '../actors/actor-storage.ts';
-import { createStoppedError, type ServiceBackend, type ServiceContext } from '../run-lifecycle.ts';
-import type { Relations } from '../start-options.ts';
+import type { ActorProgram } from '../actors/backend/actor-storage.ts';
+import {
+  createStoppedError,
+  type ServiceBackend,
+  type ServiceContext,
+} from '../lifecycle/run-lifecycle.ts';
+import type { Relations } from '../lifecycle/start-options.ts';
 import { startBackup } from './backup/backup.ts';
 import { restoreToPostgres } from './backup/restore.ts';
 import { DatabaseError } from './connection/database-error.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { createHttpTransport } from '../../../src/service/client/transports/http-transport.ts';
 import { createServiceApp } from '../../../src/service/http/service-app.ts';
-import { LocalRequests } from '../../../src/service/local-requests.ts';
+import { LocalRequests } from '../../../src/service/common/local-requests.ts';
 import { listen } from '../../../src/transport/http/listen.ts';
 
 /** Starts a node that responds to every poll with its name and no changes. */

@@ -5,7 +5,7 @@ import { Json, lastWriterWins, request, RpcError, Type } from 'maelstate/gossip'
 import { serve } from 'maelstate/service';
 import flags from '../../../machines/flags/flags.ts';
 import locks from '../../../machines/locks/locks.ts';
-import { ProgressTracker } from '../../../src/service/gossip/progress-tracker.ts';
+import { ProgressTracker } from '../../../src/service/gossip/watch/progress-tracker.ts';
 import { computeDebt } from '../../../src/service/gossip/watch/read-queue.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 

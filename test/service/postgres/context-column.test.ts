@@ -4,7 +4,7 @@ import { createMachine } from 'xstate';
 import {
   deserializeActorState,
   serializeActorState,
-} from '../../../src/service/actors/system/persisted-actor.ts';
+} from '../../../src/service/actors/state/persisted-actor.ts';
 import { toDisplayJson } from '../../../src/service/actors/values/display.ts';
 import { toActorRow, toJsonb } from '../../../src/service/postgres/tables/rows.ts';
 import { jsonWithDates } from '../actors/values/arbitraries.ts';

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { assign, createMachine, fromPromise } from 'xstate';
 import { eventually } from '../../support/wait-until.ts';
-import { ActorCache } from '../../../src/service/postgres/owner/actor-cache.ts';
+import { ActorCache } from '../../../src/service/postgres/owner/state/actor-cache.ts';
 import fc from '../../support/fast-check.ts';
 import { account } from '../../support/postgres/account.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';

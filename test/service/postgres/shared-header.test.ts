@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { registerMachineVersion } from '../../../src/service/postgres/shards/shared-header.ts';
+import { registerMachineVersion } from '../../../src/service/postgres/tables/shared-header.ts';
 
 const renamed = '{"open":"active"}';
 const [oldest, previous] = ['"a"', '"b"'].map((chart) => ({ chart, renamed: '' }));

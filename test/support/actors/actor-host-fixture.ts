@@ -9,26 +9,26 @@ import {
 import type {
   ActorSource,
   SharedLimits,
-} from '../../../src/service/actors/host/host-environment.ts';
-import type { PromiseMetrics } from '../../../src/service/actors/host/effects/promise-metrics.ts';
+} from '../../../src/service/actors/host/environment/host-environment.ts';
+import type { PromiseMetrics } from '../../../src/service/actors/host/environment/promise-metrics.ts';
 import type {
   DeliveryUpdates,
   ReplicatedActorsState,
   PersistedChange,
-} from '../../../src/service/actors/stored-state.ts';
-import type { IdempotencyRecord } from '../../../src/service/actors/host/commands/idempotency.ts';
+} from '../../../src/service/actors/state/stored-state.ts';
+import type { IdempotencyRecord } from '../../../src/service/actors/requests/idempotency.ts';
 import {
   toActorDetails,
   toStoredActorView,
 } from '../../../src/service/actors/queries/actor-view.ts';
-import type { ActorDetails, ActorView } from '../../../src/service/actors/queries/follow-actor.ts';
+import type { ActorDetails, ActorView } from '../../../src/service/actors/api/follow-actor.ts';
 import {
   deserializeActorState,
   type PersistedActor,
-} from '../../../src/service/actors/system/persisted-actor.ts';
-import type { PersistedActorSnapshot } from '../../../src/service/actors/system/system-actor.ts';
+} from '../../../src/service/actors/state/persisted-actor.ts';
+import type { PersistedActorSnapshot } from '../../../src/service/actors/state/system-actor.ts';
 import type { Json } from '../../../src/node/wire/json/json-value.ts';
-import type { MachineModule } from '../../../src/service/actors/machine-module.ts';
+import type { MachineModule } from '../../../src/service/actors/api/machine-module.ts';
 
 /** Waits until all pending promise callbacks have run. */
 export const flushPromises = () => new Promise((resolve) => setImmediate(resolve));

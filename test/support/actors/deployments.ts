@@ -1,5 +1,5 @@
 import { type AnyStateMachine, createMachine } from 'xstate';
-import type { MachineModule } from '../../../src/service/actors/machine-module.ts';
+import type { MachineModule } from '../../../src/service/actors/api/machine-module.ts';
 import { planMigration } from '../../../src/service/actors/migration/plan-migration.ts';
 import { ActorHostFixture } from './actor-host-fixture.ts';
 

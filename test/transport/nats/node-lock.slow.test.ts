@@ -8,8 +8,8 @@ import { waitUntil } from '../../support/wait-until.ts';
 import { toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { NatsTransport } from '../../../src/transport/nats/nats-transport.ts';
 import { requestNodeLock, NodeLock } from '../../../src/transport/nats/node-lock.ts';
-import { shutDown } from '../../../src/service/shutdown.ts';
-import { startReplica } from '../../../src/service/replica/start-replica.ts';
+import { shutDown } from '../../../src/service/lifecycle/shutdown.ts';
+import { startReplica } from '../../../src/service/start-replica.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 
 /** A TCP proxy that can be cut to simulate a network partition. */

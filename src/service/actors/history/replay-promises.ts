@@ -1,6 +1,6 @@
 import { PARENT_PROPERTY } from '../../../node/xstate/internals.ts';
 import { type ActorHistoryEvent, CHILD_ID_KEY } from '../system/history-events.ts';
-import type { PersistedActorSnapshot } from '../system/system-actor.ts';
+import type { PersistedActorSnapshot } from '../state/system-actor.ts';
 
 /** One run of a promise, callback, or observable in an actor's history. */
 export interface Invocation {

@@ -8,7 +8,7 @@ import {
 } from 'xstate';
 import { getActorScope } from '../../../node/xstate/actor-internals.ts';
 import { getMicrostepTransitions } from '../../../node/xstate/internals.ts';
-import type { PersistedActorSnapshot } from '../system/system-actor.ts';
+import type { PersistedActorSnapshot } from '../state/system-actor.ts';
 
 /**
  * Replays events from a snapshot and returns the transitions taken, including eventless

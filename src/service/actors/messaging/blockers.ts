@@ -1,5 +1,5 @@
 import type { Delivery } from '../store/deliveries.ts';
-import { getSlot } from './slot.ts';
+import { getSlot } from '../state/slot.ts';
 
 /**
  * A failure that blocks a group of deliveries (see `getBlockerKeys`). One delivery keeps retrying,

@@ -1,12 +1,12 @@
 import type { AnyStateMachine } from 'xstate';
 import type { Json } from '../../../node/wire/json/json-value.ts';
-import { getErrorMessage } from '../history/masking/describe-error.ts';
-import { deserializeActorState, type PersistedActor } from '../system/persisted-actor.ts';
-import { getActorStatus, getStateTags } from '../system/states.ts';
+import { getErrorMessage } from '../masking/describe-error.ts';
+import { deserializeActorState, type PersistedActor } from '../state/persisted-actor.ts';
+import { getActorStatus, getStateTags } from '../state/states.ts';
 import { toDisplayJson, withDisplayLimit } from '../values/display.ts';
-import type { ActorDetails, ActorView } from './follow-actor.ts';
-import type { PersistedActorSnapshot } from '../system/system-actor.ts';
-import { maskUserInfo } from '../history/masking/mask-text.ts';
+import type { ActorDetails, ActorView } from '../api/follow-actor.ts';
+import type { PersistedActorSnapshot } from '../state/system-actor.ts';
+import { maskUserInfo } from '../masking/mask-text.ts';
 
 export { toDisplayJson };
 

@@ -1,7 +1,7 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SidecarNode } from '../../../node/api/sidecar.ts';
-import { getErrorMessage } from '../history/masking/describe-error.ts';
+import { getErrorMessage } from '../masking/describe-error.ts';
 
 /**
  * Matches the names of log files that the storage layer quarantined (set aside) instead of

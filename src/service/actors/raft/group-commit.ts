@@ -1,9 +1,9 @@
 import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
-import type { PersistedActor } from '../system/persisted-actor.ts';
-import type { AtomicWrite } from '../host/actor-writer.ts';
-import type { PersistedChange, DeliveryUpdates } from '../stored-state.ts';
-import { MAX_BATCH_LENGTH, measureChange, sumLengths } from '../change-size.ts';
-import type { IdempotencyRecord } from '../host/commands/idempotency.ts';
+import type { PersistedActor } from '../state/persisted-actor.ts';
+import type { AtomicWrite } from '../host/environment/actor-writer.ts';
+import type { PersistedChange, DeliveryUpdates } from '../state/stored-state.ts';
+import { MAX_BATCH_LENGTH, measureChange, sumLengths } from '../state/change-size.ts';
+import type { IdempotencyRecord } from '../requests/idempotency.ts';
 
 /**
  * Records that are committed along with a batch of actor changes. `untaken` holds the idempotency

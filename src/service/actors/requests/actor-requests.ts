@@ -2,7 +2,7 @@ import { Type } from 'typebox';
 import { defineProtocol, type EventOf, request } from '../../../node/api/protocol.ts';
 import { EXACT_NUMBER_PREFIX } from '../../../node/wire/json/exact-json.ts';
 import { Json } from '../../../node/wire/json/json-value.ts';
-import { MAX_POLLED_ACTORS } from '../queries/follow-actor.ts';
+import { MAX_POLLED_ACTORS } from '../api/follow-actor.ts';
 
 const OptionalString = Type.Optional(Type.String({ minLength: 1 }));
 

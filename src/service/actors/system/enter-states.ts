@@ -7,7 +7,7 @@ import {
   forceTransitions,
 } from '../../../node/xstate/force-transitions.ts';
 import { getActiveStateNodes } from '../../../node/xstate/internals.ts';
-import type { SystemActor } from './system-actor.ts';
+import type { SystemActor } from '../state/system-actor.ts';
 
 /**
  * The work that remains for one actor after its snapshot is migrated. States are identified by

@@ -9,8 +9,8 @@ import {
   type VersionVector,
 } from '../../../replication/gossip/crdts/replicated-log.ts';
 import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
-import { realClock } from '../../fake-timers.ts';
-import type { ProgressTracker } from '../progress-tracker.ts';
+import { realClock } from '../../common/fake-timers.ts';
+import type { ProgressTracker } from '../watch/progress-tracker.ts';
 import { JetStream, NoJetStreamError } from './jetstream.ts';
 import {
   APPEND_INTERVAL_MS,

@@ -3,14 +3,13 @@ import { readPages } from './read-pages.ts';
 import { QueueTimeoutError } from '../connection/task-queue.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { createBackup } from '../../../replication/raft/backup.ts';
-import type { ActorProgram } from '../../actors/actor-storage.ts';
+import type { ActorProgram } from '../../actors/backend/actor-storage.ts';
 import type { BackupPage, BackupPages } from '../../backup/backup-pages.ts';
 import type { Backup } from '../../backup/backup.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import type { Query } from '../connection/database.ts';
-import { ENGINE_VERSION } from '../node-status.ts';
 import { readUnsharded } from '../shards/merge-shards.ts';
-import { decodeState } from '../tables/header.ts';
+import { decodeState, ENGINE_VERSION } from '../tables/header.ts';
 import type { Tables } from '../tables/schema.ts';
 
 /** How long a backup waits for its reader to take a page. The server would end the transaction after 30 seconds. */

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { RpcError } from '../../../node/api/rpc-error.ts';
-import { createNotOwnerError } from '../../actors/errors.ts';
+import { createNotOwnerError } from '../../actors/requests/errors.ts';
 import { DatabaseError, LOCK_TIMEOUT, NO_PRIVILEGE } from '../connection/database-error.ts';
 import type { Lease, WriteResult } from '../tables/lease.ts';
 import type { RowChanges } from '../tables/rows.ts';

@@ -1,7 +1,7 @@
-import type { ActorStorage } from '../../actors/actor-storage.ts';
-import { type Definitions, isLater } from '../../actors/messaging/definition.ts';
+import type { ActorStorage } from '../../actors/backend/actor-storage.ts';
+import { type Definitions, isLater } from '../../actors/host/environment/definition.ts';
 import type { Definition } from '../../actors/store/deliveries.ts';
-import { createBatchReader } from '../owner/batch-reader.ts';
+import { createBatchReader } from '../owner/state/batch-reader.ts';
 import { getLeaseEnd, REQUIRE_FLUSH } from '../tables/lease.ts';
 import type { Tables } from '../tables/schema.ts';
 

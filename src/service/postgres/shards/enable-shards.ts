@@ -1,5 +1,5 @@
 import type { Json } from '../../../node/wire/json/json-value.ts';
-import type { ActorStorage } from '../../actors/actor-storage.ts';
+import type { ActorStorage } from '../../actors/backend/actor-storage.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { importKeys, IS_KEY_ENTRY } from '../tables/key-table.ts';
 import { REQUIRE_FLUSH } from '../tables/lease.ts';
@@ -11,7 +11,7 @@ import {
   getShardPrefix,
   SHARDED_VERSION,
   toShardIndexSql,
-} from './layout.ts';
+} from '../tables/layout.ts';
 import { decodeState, encodeHeader, type Header, parseHeader } from '../tables/header.ts';
 
 interface MachineRow {

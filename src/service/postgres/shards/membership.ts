@@ -1,6 +1,6 @@
 import { getLeaseEnd, type LeaseState } from '../tables/lease.ts';
 import type { Tables } from '../tables/schema.ts';
-import { getShardPrefix } from './layout.ts';
+import { getShardPrefix } from '../tables/layout.ts';
 
 /*
  * A process announces that it can run shards with a row in `machines` that is named

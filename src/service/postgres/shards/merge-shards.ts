@@ -3,7 +3,7 @@ import type { Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
 import { type Entry, parseData, type StoreState } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
-import { listShards } from './layout.ts';
+import { listShards } from '../tables/layout.ts';
 import { type Header, parseHeader } from '../tables/header.ts';
 
 type StreamRecord = NonNullable<ReturnType<StoreState['arrived']['get']>>;

@@ -1,8 +1,8 @@
 import type { Body } from '../../../node/wire/message.ts';
 import type { ActorRequestBody } from '../../actors/requests/actor-requests.ts';
-import type { Traffic } from '../../actors/messaging/traffic.ts';
+import type { Traffic } from '../../actors/queries/traffic.ts';
 import type { ActorCounts } from '../../actors/queries/count-actors.ts';
-import type { UndeliveredEvent } from '../../actors/queries/follow-actor.ts';
+import type { UndeliveredEvent } from '../../actors/api/follow-actor.ts';
 
 /** A request that goes to every shard. */
 export interface Broadcast {

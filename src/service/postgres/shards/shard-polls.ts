@@ -1,7 +1,7 @@
 import type { Body } from '../../../node/wire/message.ts';
-import { LONG_POLL_MS } from '../../actors/queries/follow-actor.ts';
+import { LONG_POLL_MS } from '../../actors/api/follow-actor.ts';
 import { getClientAddress } from '../../actors/requests/reply-address.ts';
-import { getShardIndex } from './layout.ts';
+import { getShardIndex } from '../tables/layout.ts';
 import { concat, isError } from './routes.ts';
 
 /** The `since` field of a `latest` request: the watched actors, with the versions that the client has. */

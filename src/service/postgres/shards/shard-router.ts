@@ -1,6 +1,6 @@
 import { errorCodes, isDefinite } from '../../../node/wire/error-codes.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import { getShardIndex } from './layout.ts';
+import { getShardIndex } from '../tables/layout.ts';
 import { type Broadcast, getRoute, isError } from './routes.ts';
 import { ShardPolls } from './shard-polls.ts';
 

@@ -1,9 +1,9 @@
 import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
-import type { PersistedActor } from '../../actors/system/persisted-actor.ts';
+import type { PersistedActor } from '../../actors/state/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER, type SqlValue } from '../connection/statement.ts';
-import { getShardPosition, selectShards, toShardIndexSql } from '../shards/layout.ts';
-import { toRowKey } from '../../actors/row-key.ts';
+import { getShardPosition, selectShards, toShardIndexSql } from './layout.ts';
+import { toRowKey } from '../../actors/state/row-key.ts';
 import { buildFilter, NO_FILTER } from './filter-sql.ts';
 import { parseData, parseKeyAndValue } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';

@@ -1,10 +1,10 @@
-import { getSlot, SLOT_COUNT } from '../../actors/messaging/slot.ts';
+import { getSlot, SLOT_COUNT } from '../../actors/state/slot.ts';
 import { getActorKeyPrefix, getKeyActorId } from '../../actors/store/idempotency-keys.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
-import { getShardPosition, selectShards } from '../shards/layout.ts';
+import { getShardPosition, selectShards } from './layout.ts';
 import { getEntryKeys } from './key-table.ts';
-import { toRowKey } from '../../actors/row-key.ts';
+import { toRowKey } from '../../actors/state/row-key.ts';
 import { parseData, toJsonb } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';
 

@@ -1,7 +1,7 @@
 import type { ActorConditions } from '../../actors/queries/actor-conditions.ts';
-import { WAITS_FOR_FIX } from '../../actors/system/states.ts';
+import { WAITS_FOR_FIX } from '../../actors/state/states.ts';
 import type { SqlValue } from '../connection/statement.ts';
-import { listShards } from '../shards/layout.ts';
+import { listShards } from './layout.ts';
 import { toJsonb } from './rows.ts';
 import type { Tables } from './schema.ts';
 

@@ -1,6 +1,6 @@
 import type { HistoryLimits } from '../../actors/history/history-shard.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
-import { toRowKey } from '../../actors/row-key.ts';
+import { toRowKey } from '../../actors/state/row-key.ts';
 import type { Tables } from './schema.ts';
 
 /** A history that exceeds its size limit is trimmed to this fraction of the limit. */

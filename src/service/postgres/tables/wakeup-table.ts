@@ -1,5 +1,5 @@
-import { getDeletionTime } from '../../actors/host/persisted-change.ts';
-import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../actors/system/persisted-actor.ts';
+import { getDeletionTime } from '../../actors/host/turns/persisted-change.ts';
+import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../actors/state/persisted-actor.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import type { ActorPage } from './actor-table.ts';

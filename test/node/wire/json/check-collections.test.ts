@@ -3,7 +3,7 @@ import { encodeMessage } from '../../../../src/node/runtime/encode.ts';
 import { copyJson, copyMessageBody } from '../../../../src/node/wire/json/copy-json.ts';
 import type { Body } from '../../../../src/node/wire/message.ts';
 import { List } from '../../../../src/replication/collections/list.ts';
-import { copyAsJson } from '../../../../src/service/client/copy-as-json.ts';
+import { copyAsJson } from '../../../../src/service/common/copy-as-json.ts';
 import { encodeJsonBody } from '../../../../src/service/http/encode-json-body.ts';
 import fc from '../../../support/fast-check.ts';
 

@@ -4,7 +4,7 @@ import { sharedCounters, sharedMap, type SharedNode } from 'maelstate/gossip';
 import { LogReader } from '../../../../src/replication/gossip/log-reader.ts';
 import { createTypedClient } from '../../../../src/service/client/create-client.ts';
 import { createGossipMethods } from '../../../../src/service/gossip/gossip-methods.ts';
-import { ProgressTracker } from '../../../../src/service/gossip/progress-tracker.ts';
+import { ProgressTracker } from '../../../../src/service/gossip/watch/progress-tracker.ts';
 import fc from '../../../support/fast-check.ts';
 import { GossipCluster } from '../../../support/gossip/cluster.ts';
 import { runs } from '../../../support/runs.ts';

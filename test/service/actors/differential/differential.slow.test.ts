@@ -1,8 +1,8 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Inbox } from '../../../../src/service/actors/host/turns/inbox.ts';
 import { ActorInterceptor } from '../../../../src/service/actors/system/actor-interceptor.ts';
-import { DataIsolation } from '../../../../src/service/actors/system/data-isolation.ts';
-import { CommittedState } from '../../../../src/service/actors/system/effects/committed-state.ts';
+import { DataIsolation } from '../../../../src/service/actors/system/effects/data-isolation.ts';
+import { CommittedState } from '../../../../src/service/actors/state/committed-state.ts';
 import { EffectQueue } from '../../../../src/service/actors/system/effects/effect-queue.ts';
 import { ActorTimerScheduler } from '../../../../src/service/actors/system/effects/timer-scheduler.ts';
 import { runs } from '../../../support/runs.ts';

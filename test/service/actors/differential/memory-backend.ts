@@ -1,12 +1,12 @@
-import { describeHistory } from '../../../../src/service/actors/history/describe-history.ts';
+import { describeHistory } from '../../../../src/service/actors/queries/describe-history.ts';
 import type { HistoryRecord } from '../../../../src/service/actors/history/history-store.ts';
 import { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
-import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
-import type { HostedActorsState } from '../../../../src/service/actors/stored-state.ts';
+import type { HostOptions } from '../../../../src/service/actors/host/environment/host-environment.ts';
+import type { HostedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions/versions.ts';
 import { toActorDetails } from '../../../../src/service/actors/queries/actor-view.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
-import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
+import type { PersistedActor } from '../../../../src/service/actors/state/persisted-actor.ts';
 import type { Backend } from './run-durable.ts';
 
 /** An actor host on the real store logic, without a log or a database. It is fast enough for thousands of machines. */

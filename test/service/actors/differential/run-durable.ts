@@ -1,10 +1,10 @@
 import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import type { ActorHost } from '../../../../src/service/actors/host/actor-host.ts';
-import type { HostOptions } from '../../../../src/service/actors/host/host-environment.ts';
+import type { HostOptions } from '../../../../src/service/actors/host/environment/host-environment.ts';
 import type {
   ActorDetails,
   ActorHistory,
-} from '../../../../src/service/actors/queries/follow-actor.ts';
+} from '../../../../src/service/actors/api/follow-actor.ts';
 import { ActorSystem } from '../../../../src/service/actors/system/actor-system.ts';
 import { normalize } from './build-logic.ts';
 import type { Case, Step } from './generate-case.ts';

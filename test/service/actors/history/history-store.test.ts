@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { assign, emit, fromPromise, setup } from 'xstate';
-import type { ActorHistory } from '../../../../src/service/actors/queries/follow-actor.ts';
+import type { ActorHistory } from '../../../../src/service/actors/api/follow-actor.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'history-'));

@@ -7,9 +7,9 @@ import { inspect } from 'node:util';
 import { afterAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { type AnyStateMachine, assign, createMachine, fromCallback, fromPromise } from 'xstate';
-import { maskRecordedErrors } from '../../../../src/service/actors/history/masking/mask-errors.ts';
-import { maskText } from '../../../../src/service/actors/history/masking/mask-text.ts';
-import { pack, unpack } from '../../../../src/service/actors/serialization.ts';
+import { maskRecordedErrors } from '../../../../src/service/actors/masking/mask-errors.ts';
+import { maskText } from '../../../../src/service/actors/masking/mask-text.ts';
+import { pack, unpack } from '../../../../src/service/actors/values/serialization.ts';
 import { isThorough } from '../../../support/runs.ts';
 
 const SECRET = 'made-up-key';

@@ -2,7 +2,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
 import { and, assign, createMachine, enqueueActions, fromPromise, raise, sendTo } from 'xstate';
 import { draw, seeded } from '../../../../src/node/api/random.ts';
-import { describeHistory } from '../../../../src/service/actors/history/describe-history.ts';
+import { describeHistory } from '../../../../src/service/actors/queries/describe-history.ts';
 import type { HistoryRecord } from '../../../../src/service/actors/history/history-store.ts';
 import { RaftBackend } from '../../../../src/service/actors/raft/raft-backend.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';

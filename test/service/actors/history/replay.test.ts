@@ -6,8 +6,8 @@ import fc from 'fast-check';
 import { serve } from 'maelstate/service';
 import { type AnyStateMachine, assign, createMachine, raise, sendTo, setup } from 'xstate';
 import { waitUntil } from '../../../support/wait-until.ts';
-import { actorRef } from '../../../../src/service/actors/messaging/reference.ts';
-import type { ActorHistory } from '../../../../src/service/actors/queries/follow-actor.ts';
+import { actorRef } from '../../../../src/service/actors/api/reference.ts';
+import type { ActorHistory } from '../../../../src/service/actors/api/follow-actor.ts';
 import { runs } from '../../../support/runs.ts';
 
 const dataDir = mkdtempSync(join(tmpdir(), 'history-'));

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { MAX_BATCH_LENGTH } from '../../../../src/service/actors/change-size.ts';
+import { MAX_BATCH_LENGTH } from '../../../../src/service/actors/state/change-size.ts';
 import { createMachine, fromPromise } from 'xstate';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 

@@ -6,8 +6,8 @@ import fc from 'fast-check';
 import { enqueueActions, fromCallback, fromPromise, setup } from 'xstate';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import { actorsNode } from '../../../../src/service/actors/actors-node.ts';
-import { PermitQueue } from '../../../../src/service/actors/host/effects/permit-queue.ts';
-import { PromiseMetrics } from '../../../../src/service/actors/host/effects/promise-metrics.ts';
+import { PermitQueue } from '../../../../src/service/actors/host/environment/permit-queue.ts';
+import { PromiseMetrics } from '../../../../src/service/actors/host/environment/promise-metrics.ts';
 import { isStuck } from '../../../../src/service/actors/queries/actor-filter.ts';
 import {
   ActorHostFixture,

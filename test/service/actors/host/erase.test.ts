@@ -5,9 +5,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { assign, createMachine, setup } from 'xstate';
 import actorStore, { type ActorsState } from '../../../../src/service/actors/store/actors.ts';
-import { CLIENT_HEADER, NUMBER_HEADER } from '../../../../src/service/http/headers.ts';
+import { CLIENT_HEADER, NUMBER_HEADER } from '../../../../src/service/common/headers.ts';
 import { INTERVAL_MS } from '../../../../src/service/actors/store/erasure.ts';
-import { pack } from '../../../../src/service/actors/serialization.ts';
+import { pack } from '../../../../src/service/actors/values/serialization.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import { serve } from 'maelstate/service';
 

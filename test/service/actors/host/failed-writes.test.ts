@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { RpcError } from 'maelstate';
 import { assign, createMachine, fromPromise } from 'xstate';
-import { RejectedWriteError } from '../../../../src/service/actors/host/actor-writer.ts';
-import { pack } from '../../../../src/service/actors/serialization.ts';
+import { RejectedWriteError } from '../../../../src/service/actors/host/environment/actor-writer.ts';
+import { pack } from '../../../../src/service/actors/values/serialization.ts';
 import { ActorHostFixture, createDeferred } from '../../../support/actors/actor-host-fixture.ts';
 
 function createShop() {

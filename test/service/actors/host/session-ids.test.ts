@@ -3,7 +3,7 @@ import { assign, fromCallback, fromPromise, setup } from 'xstate';
 import {
   deserializeActorState,
   serializeActorState,
-} from '../../../../src/service/actors/system/persisted-actor.ts';
+} from '../../../../src/service/actors/state/persisted-actor.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import { allowTestRequests } from '../../../support/actors/allow-test-requests.ts';
 

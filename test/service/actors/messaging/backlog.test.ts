@@ -6,8 +6,8 @@ import { createMachine } from 'xstate';
 import { waitUntil } from '../../../support/wait-until.ts';
 import { formatRejectedDeliveries } from '../../../../src/cli/commands/service/actor-status.ts';
 import { RaftBackend } from '../../../../src/service/actors/raft/raft-backend.ts';
-import type { ActorDetails } from '../../../../src/service/actors/queries/follow-actor.ts';
-import type { HostedActorsState } from '../../../../src/service/actors/stored-state.ts';
+import type { ActorDetails } from '../../../../src/service/actors/api/follow-actor.ts';
+import type { HostedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import { resendOrDrop } from '../../../../src/service/actors/messaging/undelivered.ts';
 import { notes, sender } from '../../../support/actors/note-machines.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { DeliverySequencer } from '../../../../src/service/actors/messaging/delivery.ts';
-import { getShardIndex } from '../../../../src/service/postgres/shards/layout.ts';
+import { DeliverySequencer } from '../../../../src/service/actors/state/delivery.ts';
+import { getShardIndex } from '../../../../src/service/postgres/tables/layout.ts';
 
 test('DeliverySequencer starts a new stream after 1,000 others, instead of remembering every machine', () => {
   const sequencer = new DeliverySequencer();

@@ -4,7 +4,7 @@ import { startActors } from 'maelstate/testing';
 import { assign, createMachine, fromPromise, sendTo } from 'xstate';
 import { OutboxDispatcher } from '../../../../src/service/actors/messaging/outbox-dispatcher.ts';
 import { serve } from 'maelstate/service';
-import { pack } from '../../../../src/service/actors/serialization.ts';
+import { pack } from '../../../../src/service/actors/values/serialization.ts';
 import {
   type Delivery,
   mayHaveDiscardedRejection,

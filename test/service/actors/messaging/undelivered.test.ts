@@ -12,7 +12,7 @@ import {
   sendTo,
   setup,
 } from 'xstate';
-import { pack } from '../../../../src/service/actors/serialization.ts';
+import { pack } from '../../../../src/service/actors/values/serialization.ts';
 
 /** Creates a machine that records `take` events. `hourly` is its transition after one hour. */
 const box = (moreTransitions: object = {}, hourly: unknown = 'open'): AnyStateMachine =>

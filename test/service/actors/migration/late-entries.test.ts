@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type AnyStateMachine, setup } from 'xstate';
-import type { Renamed } from '../../../../src/service/actors/machine-module.ts';
+import type { Renamed } from '../../../../src/service/actors/api/machine-module.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 
 /** The email that each delay sends. */

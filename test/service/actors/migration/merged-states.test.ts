@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { type AnyStateMachine, assign } from 'xstate';
-import type { Renamed } from '../../../../src/service/actors/machine-module.ts';
+import type { Renamed } from '../../../../src/service/actors/api/machine-module.ts';
 import { createOrder, deploy, startWith } from '../../../support/actors/deployments.ts';
 import { runs } from '../../../support/runs.ts';
 

@@ -8,8 +8,8 @@ import {
   spawnChild,
 } from 'xstate';
 import { listActors } from '../../../../src/service/actors/queries/list-actors.ts';
-import { logRateLimited } from '../../../../src/service/actors/host/rate-limited-log.ts';
-import type { Migrate } from '../../../../src/service/actors/machine-module.ts';
+import { logRateLimited } from '../../../../src/service/actors/host/environment/rate-limited-log.ts';
+import type { Migrate } from '../../../../src/service/actors/api/machine-module.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 import { createOrder, deploy, startWith } from '../../../support/actors/deployments.ts';
 

@@ -2,8 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import { VersionedMap } from 'maelstate/raft';
 import { startActors } from 'maelstate/testing';
 import { type AnyStateMachine, assign, createMachine, raise, sendTo, setup } from 'xstate';
-import type { MachineModule } from '../../../../src/service/actors/machine-module.ts';
-import { actorRef } from '../../../../src/service/actors/messaging/reference.ts';
+import type { MachineModule } from '../../../../src/service/actors/api/machine-module.ts';
+import { actorRef } from '../../../../src/service/actors/api/reference.ts';
 import { planMigration } from '../../../../src/service/actors/migration/plan-migration.ts';
 import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions/versions.ts';
 

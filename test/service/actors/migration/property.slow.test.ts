@@ -1,6 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { type AnyStateMachine, assign, fromPromise, setup } from 'xstate';
-import type { Renamed } from '../../../../src/service/actors/machine-module.ts';
+import type { Renamed } from '../../../../src/service/actors/api/machine-module.ts';
 import { deployments } from '../../../support/actors/random-edits.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';

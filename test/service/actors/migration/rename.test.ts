@@ -7,7 +7,7 @@ import {
   setup,
   type StateValue,
 } from 'xstate';
-import type { Migrate } from '../../../../src/service/actors/machine-module.ts';
+import type { Migrate } from '../../../../src/service/actors/api/machine-module.ts';
 import {
   ActorHostFixture,
   createDeferred,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { assign, createMachine } from 'xstate';
-import type { MachineModule, Migrate } from '../../../../src/service/actors/machine-module.ts';
+import type { MachineModule, Migrate } from '../../../../src/service/actors/api/machine-module.ts';
 import { planMigration } from '../../../../src/service/actors/migration/plan-migration.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { assign, sendTo } from 'xstate';
-import type { Migrate, MigrationSteps } from '../../../../src/service/actors/machine-module.ts';
+import type { Migrate, MigrationSteps } from '../../../../src/service/actors/api/machine-module.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import { createOrder } from '../../../support/actors/deployments.ts';
 import { runs } from '../../../support/runs.ts';

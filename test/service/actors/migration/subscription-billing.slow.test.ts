@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
 import { assign, fromPromise, setup } from 'xstate';
-import type { MigrationSteps } from '../../../../src/service/actors/machine-module.ts';
+import type { MigrationSteps } from '../../../../src/service/actors/api/machine-module.ts';
 
 const DAY = 24 * 3600 * 1000;
 const MONTH = 30 * DAY;

@@ -10,9 +10,9 @@ import {
   setup,
   spawnChild,
 } from 'xstate';
-import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
+import type { PersistedActor } from '../../../../src/service/actors/state/persisted-actor.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
-import type { MachineModule } from '../../../../src/service/actors/machine-module.ts';
+import type { MachineModule } from '../../../../src/service/actors/api/machine-module.ts';
 
 const [SECOND, MINUTE, DAY] = [1000, 60_000, 86_400_000];
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { assign, createMachine } from 'xstate';
 import { ChangeFeed } from '../../../../src/service/actors/queries/change-feed.ts';
-import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
+import type { PersistedActor } from '../../../../src/service/actors/state/persisted-actor.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 
 const counter = createMachine({

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import { createMachine, fromCallback, fromPromise } from 'xstate';
 import { listActors, listAfter } from '../../../../src/service/actors/queries/list-actors.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
-import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
-import { WAITS_FOR_FIX } from '../../../../src/service/actors/system/states.ts';
+import type { PersistedActor } from '../../../../src/service/actors/state/persisted-actor.ts';
+import { WAITS_FOR_FIX } from '../../../../src/service/actors/state/states.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 
 const machine = createMachine({ id: 'lamp', initial: 'off', states: { off: {}, on: {} } });

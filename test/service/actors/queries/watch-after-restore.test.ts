@@ -1,6 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { ActorReader, type ActorStore } from '../../../../src/service/actors/actor-reader.ts';
-import type { PersistedActor } from '../../../../src/service/actors/system/persisted-actor.ts';
+import {
+  ActorReader,
+  type ActorStore,
+} from '../../../../src/service/actors/backend/actor-reader.ts';
+import type { PersistedActor } from '../../../../src/service/actors/state/persisted-actor.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import { notes } from '../../../support/actors/note-machines.ts';
 

@@ -3,7 +3,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
 import { serve } from 'maelstate/service';
 import { assign, emit, fromCallback, fromPromise, raise, sendTo, setup, spawnChild } from 'xstate';
-import { DataIsolation } from '../../../../src/service/actors/system/data-isolation.ts';
+import { DataIsolation } from '../../../../src/service/actors/system/effects/data-isolation.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 import { runs } from '../../../support/runs.ts';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, jest, test } from '@jest/globals';
-import { pack } from '../../../../src/service/actors/serialization.ts';
+import { pack } from '../../../../src/service/actors/values/serialization.ts';
 import {
   isPrivateNodeError,
   registerErrorPrototype,
@@ -11,7 +11,7 @@ import {
 /** Reads a stored error as a new process would. */
 async function restore(error: unknown): Promise<{ restored: any; scans: string[] }> {
   jest.resetModules();
-  const next = await import('../../../../src/service/actors/serialization.ts');
+  const next = await import('../../../../src/service/actors/values/serialization.ts');
   const { logHeapScans } = await import('../../../../src/service/actors/values/error-classes.ts');
   const scans: string[] = [];
   logHeapScans((text) => scans.push(text));

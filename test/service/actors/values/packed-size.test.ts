@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { pack, unpack } from '../../../../src/service/actors/serialization.ts';
+import { pack, unpack } from '../../../../src/service/actors/values/serialization.ts';
 import { checkPackedValues } from '../../../../src/service/actors/requests/validate-request.ts';
 import { some } from '../../../support/runs.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { RpcError } from '../../../../src/node/api/rpc-error.ts';
-import { unpack } from '../../../../src/service/actors/serialization.ts';
+import { unpack } from '../../../../src/service/actors/values/serialization.ts';
 import { checkPackedValues } from '../../../../src/service/actors/requests/validate-request.ts';
 import {
   largestGroups,

@@ -5,7 +5,7 @@ import {
   type PersistedActor,
   type Restart,
   serializeActorState,
-} from '../../system/persisted-actor.ts';
+} from '../../state/persisted-actor.ts';
 
 /** An actor's work restarts this many times in a row before the actor becomes a suspect. */
 const FREE_RESTARTS = 2;

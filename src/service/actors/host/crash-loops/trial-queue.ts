@@ -1,4 +1,4 @@
-import type { HostEnvironment } from '../host-environment.ts';
+import type { HostEnvironment } from '../environment/host-environment.ts';
 import {
   countStrikes,
   divideSuspects,

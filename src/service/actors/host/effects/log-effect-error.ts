@@ -1,10 +1,10 @@
 import { runWithErrorBoundary } from '../../../../node/runtime/error-boundary.ts';
 import { createLog } from '../../../../node/runtime/log.ts';
-import { getErrorMessage } from '../../history/masking/describe-error.ts';
-import { maskText } from '../../history/masking/mask-text.ts';
-import { getRedactedNames } from '../../machine-module.ts';
-import type { HostEnvironment } from '../host-environment.ts';
-import { logRateLimited } from '../rate-limited-log.ts';
+import { getErrorMessage } from '../../masking/describe-error.ts';
+import { maskText } from '../../masking/mask-text.ts';
+import { getRedactedNames } from '../../api/machine-module.ts';
+import type { HostEnvironment } from '../environment/host-environment.ts';
+import { logRateLimited } from '../environment/rate-limited-log.ts';
 
 /**
  * Logs an error that a side effect's boundary took. The process's listeners don't get such an error,

@@ -1,6 +1,6 @@
 import { splitStateName } from '../../../../node/statechart/paths.ts';
 import { matchesAnyDescriptor } from '../../../../node/statechart/events.ts';
-import type { Renamed } from '../../machine-module.ts';
+import type { Renamed } from '../../api/machine-module.ts';
 import type { MachineOutline, StateElement, StateOutline } from './machine-outline.ts';
 import type { ElementKind } from './pair-elements.ts';
 import { getOwn } from '../../../../node/wire/get-own.ts';

@@ -1,9 +1,9 @@
 import type { AnyStateMachine } from 'xstate';
 import { isWildcard, isXStateEvent } from '../../../../node/statechart/events.ts';
-import type { Renamed } from '../../machine-module.ts';
-import { type Reference, getRootActorSessionId } from '../../messaging/reference.ts';
+import type { Renamed } from '../../api/machine-module.ts';
+import { type Reference, getRootActorSessionId } from '../../api/reference.ts';
 import { parseDurableTarget } from '../../system/effects/durable-target.ts';
-import type { Timer } from '../../system/persisted-actor.ts';
+import type { Timer } from '../../state/persisted-actor.ts';
 import {
   createIdentityChange,
   getChildChange,

@@ -1,4 +1,4 @@
-import type { Renamed } from '../../machine-module.ts';
+import type { Renamed } from '../../api/machine-module.ts';
 import { type MachineOutline, PORTABLE_CODE } from '../outline/machine-outline.ts';
 import { applyRenames, resolveName } from '../outline/names.ts';
 import { type ElementKind, isCopy, pairElements } from '../outline/pair-elements.ts';

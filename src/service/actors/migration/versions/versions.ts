@@ -1,5 +1,5 @@
 import type { AnyStateMachine } from 'xstate';
-import type { MachineModule } from '../../machine-module.ts';
+import type { MachineModule } from '../../api/machine-module.ts';
 import type { MachineChange } from './machine-change.ts';
 import type { Charts } from '../../store/charts.ts';
 import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';

@@ -4,11 +4,11 @@ import { isXStateEvent, machineDefinesEvent } from '../../../../node/statechart/
 import { quote } from '../../../../node/wire/quote.ts';
 import { getCurrentSnapshot } from '../../../../node/xstate/actor-internals.ts';
 import { isStateMachine } from '../../../../node/xstate/internals.ts';
-import { parseActorReference, type Reference } from '../../messaging/reference.ts';
+import { parseActorReference, type Reference } from '../../api/reference.ts';
 import type { SentEvent } from '../../store/deliveries.ts';
-import { isActor } from '../persisted-actor.ts';
-import { stringifyStateValue } from '../states.ts';
-import type { SystemActor } from '../system-actor.ts';
+import { isActor } from '../../values/is-actor.ts';
+import { stringifyStateValue } from '../../state/states.ts';
+import type { SystemActor } from '../../state/system-actor.ts';
 
 /** Traffic counters keep machine names and event types forever, and a user can supply both. */
 const MAX_COUNTED_NAME_LENGTH = 1000;

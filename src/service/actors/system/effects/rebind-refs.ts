@@ -1,6 +1,6 @@
 import { isObject, isPlainObject } from '../../values/properties.ts';
-import { inheritOrigin } from '../data-isolation.ts';
-import { isActor } from '../persisted-actor.ts';
+import { inheritOrigin } from './data-isolation.ts';
+import { isActor } from '../../values/is-actor.ts';
 
 /** How deep in an event's plain objects and arrays an actor ref is found. */
 const MAX_DEPTH = 8;

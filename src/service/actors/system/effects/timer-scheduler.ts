@@ -1,6 +1,6 @@
 import type { AnyEventObject } from 'xstate';
 import type { AsyncContext } from './async-context.ts';
-import type { Timer } from '../persisted-actor.ts';
+import type { Timer } from '../../state/persisted-actor.ts';
 
 /** The async context in which each timer was set, in the order of the persisted timers. */
 export type TimerContexts = readonly (AsyncContext | undefined)[];

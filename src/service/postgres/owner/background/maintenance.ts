@@ -1,22 +1,22 @@
 import { sleep } from '../../connection/timing.ts';
 import type { ActorHost } from '../../../actors/host/actor-host.ts';
 import { forEachChunked } from '../../../actors/queries/for-each-chunked.ts';
-import { WAKE_ON_TAKEOVER } from '../../../actors/system/persisted-actor.ts';
+import { WAKE_ON_TAKEOVER } from '../../../actors/state/persisted-actor.ts';
 import {
   readShardNotes,
   registerMachineVersion,
   registerSharedVersion,
-} from '../../shards/shared-header.ts';
+} from '../../tables/shared-header.ts';
 import { eraseKeys } from '../../tables/erasure-queue.ts';
 import { expireKeys, importKeys } from '../../tables/key-table.ts';
 import { addWakeups, getWakeTime } from '../../tables/wakeup-table.ts';
-import { createBatchReader } from '../batch-reader.ts';
+import { createBatchReader } from '../state/batch-reader.ts';
 import type { OwnerAccess } from './owner-access.ts';
 import type { SharedScans } from './shared-scans.ts';
 import { WAKEUP_POLL_MS, WakeupPoller } from './wakeup-poller.ts';
-import { getShardPosition } from '../../shards/layout.ts';
+import { getShardPosition } from '../../tables/layout.ts';
 import type { ActorPage } from '../../tables/actor-table.ts';
-import type { OwnedState } from '../owned-state.ts';
+import type { OwnedState } from '../state/owned-state.ts';
 
 /** How often the owner checks the erasure schedule and the sizes of the history and the shards. */
 const CHECK_INTERVAL_MS = 250;

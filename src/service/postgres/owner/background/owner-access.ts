@@ -1,10 +1,10 @@
 import type { Log } from '../../../../node/api/log.ts';
-import type { ActorStorage } from '../../../actors/actor-storage.ts';
-import type { HostedActorsState } from '../../../actors/stored-state.ts';
+import type { ActorStorage } from '../../../actors/backend/actor-storage.ts';
+import type { HostedActorsState } from '../../../actors/state/stored-state.ts';
 import type { Tables } from '../../tables/schema.ts';
-import type { ActorCounts } from '../actor-counts.ts';
-import type { Write } from '../apply-writes.ts';
-import type { OwnedState } from '../owned-state.ts';
+import type { ActorCounts } from '../state/actor-counts.ts';
+import type { Write } from '../state/apply-writes.ts';
+import type { OwnedState } from '../state/owned-state.ts';
 
 /** The parts of `Owner` that its background tasks use. `Owner` documents the members. */
 export interface OwnerAccess {

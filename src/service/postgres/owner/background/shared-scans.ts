@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { withTimeout } from '../../connection/timing.ts';
-import { getShardIndex, getShardPosition } from '../../shards/layout.ts';
+import { getShardIndex, getShardPosition } from '../../tables/layout.ts';
 import {
   type ActorPage,
   type ActorSummary,
@@ -11,7 +11,7 @@ import { fillErasureQueue } from '../../tables/erasure-queue.ts';
 import { TRIMMED_FRACTION, trimHistory } from '../../tables/history-table.ts';
 import type { RowChanges } from '../../tables/rows.ts';
 import type { ShardTables, Tables } from '../../tables/schema.ts';
-import { createBatchReader } from '../batch-reader.ts';
+import { createBatchReader } from '../state/batch-reader.ts';
 import type { OwnerAccess } from './owner-access.ts';
 
 /** How long a scan waits for shards that are starting. */

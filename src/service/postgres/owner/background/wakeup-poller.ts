@@ -1,5 +1,5 @@
 import type { ActorHost } from '../../../actors/host/actor-host.ts';
-import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../../actors/system/persisted-actor.ts';
+import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../../actors/state/persisted-actor.ts';
 import { getWakeTime, scanWakeups } from '../../tables/wakeup-table.ts';
 import type { OwnerAccess } from './owner-access.ts';
 

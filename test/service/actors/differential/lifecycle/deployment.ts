@@ -1,10 +1,10 @@
 import { RpcError } from 'maelstate';
 import { actorRef } from 'maelstate/client';
 import type { ActorHost } from '../../../../../src/service/actors/host/actor-host.ts';
-import type { HostOptions } from '../../../../../src/service/actors/host/host-environment.ts';
+import type { HostOptions } from '../../../../../src/service/actors/host/environment/host-environment.ts';
 import { MAX_RETRY_MS } from '../../../../../src/service/actors/host/turns/turn-runner.ts';
 import { planMigration } from '../../../../../src/service/actors/migration/plan-migration.ts';
-import type { PersistedChange } from '../../../../../src/service/actors/stored-state.ts';
+import type { PersistedChange } from '../../../../../src/service/actors/state/stored-state.ts';
 import type { CreateHost } from '../run-durable.ts';
 import { flush } from '../run-xstate.ts';
 import { TestClock } from '../world.ts';

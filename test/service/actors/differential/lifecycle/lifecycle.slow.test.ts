@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 import type { ServeOptions } from 'maelstate/service';
 import { StallDetector } from '../../../../../src/service/actors/host/crash-loops/stall-detector.ts';
-import type { HostOptions } from '../../../../../src/service/actors/host/host-environment.ts';
+import type { HostOptions } from '../../../../../src/service/actors/host/environment/host-environment.ts';
 import { describeOnPostgres } from '../../../../support/postgres/describe-on-postgres.ts';
 import { PostgresServer } from '../../../../support/postgres/postgres-server.ts';
 import { runs } from '../../../../support/runs.ts';
@@ -27,7 +27,7 @@ let injectedBug: Bug = {};
 // Each module must be replaced before another module imports it.
 for (const file of [
   'values/copy-data.ts',
-  'system/system-actor.ts',
+  'state/system-actor.ts',
   'migration/snapshot/resolve-states.ts',
   'migration/snapshot/inline-code.ts',
 ]) {

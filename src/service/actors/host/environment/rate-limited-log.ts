@@ -1,0 +1,39 @@
+import type { Level } from '../../../../node/api/log.ts';
+import type { HostEnvironment } from './host-environment.ts';
+
+const MAX_LINES_PER_WINDOW = 10;
+const WINDOW_MS = 3600 * 1000;
+/** Keys can contain data, so the oldest window is forgotten beyond this number. */
+const MAX_WINDOWS = 1000;
+
+/** The current rate-limit window for each key, tracked separately for each logger. */
+const windowsByLogger = new WeakMap<
+  HostEnvironment['logActor'],
+  Map<string, { since: number; times: number }>
+>();
+
+/**
+ * Logs a message about an actor, at most 10 times per hour for each distinct `key`. One bug can
+ * trigger the same message in thousands of actors.
+ */
+export function logRateLimited(
+  { logActor, now }: Pick<HostEnvironment, 'logActor' | 'now'>,
+  actorId: string,
+  message: string,
+  level: Level,
+  key = message,
+): void {
+  const windows =
+    windowsByLogger.get(logActor) ?? new Map<string, { since: number; times: number }>();
+  windowsByLogger.set(logActor, windows);
+  const previous = windows.get(key);
+  const isNewWindow = !previous || now() - previous.since > WINDOW_MS;
+  const { since, times } = isNewWindow
+    ? { since: now(), times: 1 }
+    : { ...previous, times: previous.times + 1 };
+  const [oldest = key] = windows.set(key, { since, times }).keys();
+  if (windows.size > MAX_WINDOWS) windows.delete(oldest);
+  if (times <= MAX_LINES_PER_WINDOW) logActor(actorId, message, level);
+  else if (times === MAX_LINES_PER_WINDOW + 1)
+    logActor(`${actorId} and others`, `${message} (suppressing repeats for up to 1 hour)`, level);
+}

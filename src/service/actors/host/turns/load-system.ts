@@ -1,0 +1,85 @@
+import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
+import type { ActorCommand } from '../../requests/actor-requests.ts';
+import { assertNoLostActions } from '../../migration/discards.ts';
+import { getFormatWarning } from '../../migration/hook/lineage.ts';
+import { describeSkippedSteps } from '../../migration/hook/steps.ts';
+import { createLineage, migrateActor, prepareActorRetry } from '../../migration/migrate.ts';
+import { decodePayload } from '../../values/serialization.ts';
+import { ActorSystem } from '../../system/actor-system.ts';
+import type { PersistedActor } from '../../state/persisted-actor.ts';
+import type { ActorSystemHost } from '../../system/effects/side-effects.ts';
+import { parseStatePath, withInitialState } from '../../state/states.ts';
+import type { TimerContexts } from '../../system/effects/timer-scheduler.ts';
+import type { HostEnvironment } from '../environment/host-environment.ts';
+import { logRateLimited } from '../environment/rate-limited-log.ts';
+
+const SKIPPED_STEP_ADVICE =
+  'If that version ran without its migrate export, for example because serve() got the machine instead of its module, the actor was never converted.';
+
+/** Creates the system of a new actor. It counts as changed only if a `start` command creates it. */
+export function createSystem(
+  host: ActorSystemHost,
+  { machine, module, now }: HostEnvironment,
+  start: Extract<ActorCommand, { type: 'start' }> | undefined,
+): ActorSystem {
+  const system = ActorSystem.create(
+    { ...host, machine: getStartingMachine(machine, start?.at) },
+    { at: now(), input: start && decodePayload(start) },
+    start?.hasJournal,
+  );
+  system.hasChanged = start !== undefined;
+  system.lineage = createLineage(machine, module);
+  return system;
+}
+
+/** Returns the machine for a new actor, adjusted to start in the packed state `at`, if any. */
+function getStartingMachine(machine: AnyStateMachine, at: string | undefined): AnyStateMachine {
+  if (at === undefined) return machine;
+  const { value, context } = decodePayload({ packed: at }) as AnyMachineSnapshot;
+  // The key of a top-level state can contain a dot, so it must not be parsed as a path.
+  const isKey = typeof value === 'string' && Object.hasOwn(machine.states, value);
+  return withInitialState(machine, isKey ? value : parseStatePath(machine, value), context);
+}
+
+/**
+ * Restores the system of a stored actor, and migrates it if necessary.
+ *
+ * @throws MigrationBlockedError if the actor cannot run on this machine version
+ */
+export function restoreSystem(
+  host: ActorSystemHost,
+  { name, machine, module, state, now, logActor }: HostEnvironment,
+  stored: PersistedActor,
+  {
+    isRetried = false,
+    timerContexts,
+  }: { isRetried?: boolean; timerContexts?: TimerContexts | undefined },
+): ActorSystem {
+  const warn = (text: string) => logRateLimited({ logActor, now }, host.id, text, 'warning');
+  const onDiscard = (description: string) => warn(`Discarding ${description}`);
+  const target = { name, machine, module, charts: state().charts, onDiscard };
+  const next = isRetried ? prepareActorRetry(stored, target) : migrateActor(stored, target);
+  const isUnchanged = !next.restart && next.persistedActor === stored;
+  let system: ActorSystem;
+  if (next.restart) {
+    const restartHost = { ...host, machine: next.restart.machine };
+    system = ActorSystem.restart(restartHost, next.restart.system, now());
+  } else {
+    system = ActorSystem.restore(host, next.persistedActor, isUnchanged ? timerContexts : []);
+    if (next.entering) system.enter(now(), next.entering);
+  }
+  // A retry resumes from the record before the failure, if there is one.
+  const resumed = isRetried ? (stored.before ?? stored) : stored;
+  assertNoLostActions(machine, resumed, system.lostTaskIds);
+  const formatWarning = getFormatWarning(machine, resumed, next.lineage);
+  if (formatWarning) warn(formatWarning);
+  for (const step of describeSkippedSteps(resumed, module, next.steps))
+    warn(`${step}. ${SKIPPED_STEP_ADVICE}`);
+  system.lineage = next.lineage;
+  if (isUnchanged) return system;
+  system.hasChanged = true;
+  // Record only this event in the history, even if a state was reentered.
+  const type = isRetried ? 'maelstate.retry' : 'maelstate.migrate';
+  system.historyEvents.splice(0, Infinity, { type });
+  return system;
+}

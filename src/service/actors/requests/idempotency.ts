@@ -1,0 +1,104 @@
+import { hash } from 'node:crypto';
+import { RpcError } from '../../../node/api/rpc-error.ts';
+import { toCanonicalJson } from '../../../node/wire/json/canonical-json.ts';
+import type { ActorCommand } from './actor-requests.ts';
+import type { PayloadFields } from '../values/serialization.ts';
+import type { ActorsState } from '../store/actors.ts';
+import {
+  encodeStoredKey,
+  encodeUnhandledDigest,
+  NEVER_EXPIRES,
+  parseKeyDigest,
+  parseStoredKey,
+} from '../store/idempotency-keys.ts';
+
+/** How long an earlier attempt of a request is assumed to remain in flight. */
+const MAX_IN_FLIGHT_MS = 60_000;
+
+/**
+ * Records a request that has an idempotency key. It is committed atomically with the request's
+ * effect, or alone if no transition handled a retried event.
+ */
+export interface IdempotencyRecord {
+  /** The actor ID and the client's idempotency key. See `encodeStoredKey`. */
+  key: string;
+  /** A digest of the request, used to detect reuse of the key for a different request. */
+  asked: string;
+}
+
+/**
+ * Creates the idempotency record for a command, or returns `undefined` if the command has no key.
+ */
+export function createIdempotencyRecord(command: ActorCommand): IdempotencyRecord | undefined {
+  const { type, id, key } = command;
+  if (key === undefined) return undefined;
+  const { event, input, packed } = command as PayloadFields;
+  const text = toCanonicalJson([type, event, input, packed]);
+  const asked = hash('sha256', text, 'base64url').slice(0, 12);
+  return { key: encodeStoredKey(id, key), asked };
+}
+
+/**
+ * Marks an idempotency record as belonging to a retried event that no transition handled.
+ *
+ * The client was told that the event had no effect, so a delayed earlier attempt must not be
+ * applied. The record expires after one minute, and after that the same event is processed again.
+ */
+export const markAsUnhandled = (
+  { key, asked }: IdempotencyRecord,
+  now: number,
+): IdempotencyRecord => ({
+  key,
+  asked: encodeUnhandledDigest(asked, now + MAX_IN_FLIGHT_MS),
+});
+
+/**
+ * Marks the digest of an event that wasn't taken, but whose step had effects. A retry must never
+ * repeat them, so the record lasts as long as the record of a taken event.
+ */
+export const markAsIncidental = (digest: string): string =>
+  encodeUnhandledDigest(digest, NEVER_EXPIRES);
+
+const keyCounts = new WeakMap<object, number>();
+
+/** Looking up a new string as a property makes V8 intern it, which is slow, so skip empty objects. */
+function hasKeys(immutable: object): boolean {
+  if (!keyCounts.has(immutable)) keyCounts.set(immutable, Object.keys(immutable).length);
+  return keyCounts.get(immutable) !== 0;
+}
+
+/**
+ * Looks up the result of an earlier request with the same idempotency key. Returns whether that
+ * request took effect (`taken`) and, if recorded, the creation time of its actor (`beganAt`).
+ * `isProvisional` marks the result of `markAsUnhandled`. Returns `undefined` if the request is new.
+ *
+ * @throws RpcError if the key was used for a different request.
+ */
+export function findPreviousResult(
+  record: IdempotencyRecord | undefined,
+  {
+    keys,
+    earlierKeys,
+    erasure,
+  }: Pick<ActorsState, 'earlierKeys' | 'erasure'> & { keys: Pick<ActorsState['keys'], 'get'> },
+  now: () => number,
+): { taken: boolean; beganAt?: number; isProvisional?: true } | undefined {
+  if (!record) return undefined;
+  const { key: storedKey } = record;
+  const deletedActorDigest =
+    erasure && hasKeys(erasure.keys) && Object.hasOwn(erasure.keys, storedKey)
+      ? erasure.keys[storedKey]
+      : undefined;
+  const storedDigest = keys.get(storedKey) ?? earlierKeys.get(storedKey) ?? deletedActorDigest;
+  if (storedDigest === undefined) return undefined;
+  if (storedDigest === true) return { taken: true };
+  const { digest, expiresAt, beganAt } = parseKeyDigest(storedDigest);
+  const isSameRequest = digest === record.asked;
+  const taken = expiresAt === undefined;
+  if (!taken && expiresAt !== NEVER_EXPIRES)
+    return isSameRequest && now() < expiresAt ? { taken, isProvisional: true } : undefined;
+  if (isSameRequest) return { taken, ...(beganAt !== undefined && { beganAt }) };
+  const [id, key] = parseStoredKey(storedKey);
+  const text = `Idempotency key "${key}" was already used for a different request to actor "${id}". Use a unique key for each request.`;
+  throw new RpcError('key-already-exists', text);
+}

@@ -1,0 +1,27 @@
+import type { RpcError } from '../../node/api/rpc-error.ts';
+
+/** The errors that a service reports only after it has looked for an earlier attempt of the request. */
+const REPORTED_AFTER_DEDUPLICATION: ReadonlySet<RpcError['reason']> = new Set([
+  'abort',
+  'key-does-not-exist',
+  'key-already-exists',
+  'precondition-failed',
+  'txn-conflict',
+]);
+
+/** The requests with which a client changes a durable actor. */
+const ACTOR_COMMANDS = new Set(['send', 'start', 'retry', 'end']);
+
+/**
+ * Returns whether an earlier attempt could still arrive and be applied after its retry was rejected.
+ * An actor doesn't store rejections, and its state can change. Only a used key rejects every attempt.
+ */
+export const mayApplyLateAttempt = ({ reason }: RpcError, requestType: string): boolean =>
+  ACTOR_COMMANDS.has(requestType) && reason !== 'key-already-exists';
+
+/** Returns whether the error of a retry also shows that the request's earlier attempts had no effect. */
+export function rulesOutEarlierAttempts({ reason }: RpcError, requestType: string): boolean {
+  // An earlier attempt may have been applied to an actor that has since been deleted.
+  if (reason === 'key-does-not-exist' && ACTOR_COMMANDS.has(requestType)) return false;
+  return REPORTED_AFTER_DEDUPLICATION.has(reason);
+}

@@ -1,0 +1,73 @@
+import type { Json } from '../../../../node/wire/json/json-value.ts';
+import { estimateJsonLength } from '../../../../replication/raft/state/estimate-json-length.ts';
+import type { ActorStorage } from '../../../actors/backend/actor-storage.ts';
+import { BULK_TIMEOUT_MS } from '../../connection/database.ts';
+import { decodeState, type HeaderNotes } from '../../tables/header.ts';
+import { IS_KEY_ENTRY } from '../../tables/key-table.ts';
+import {
+  type Entry,
+  getDataPrefix,
+  getKeyGenerations,
+  parseData,
+  type StoreState,
+} from '../../tables/rows.ts';
+import type { Tables } from '../../tables/schema.ts';
+
+/** Rows per statement. */
+const PAGE_SIZE = 1000;
+
+/** Everything that the owner keeps in memory, except actors. */
+export interface OwnedState {
+  /** Its maps of actors and idempotency keys are empty. */
+  store: StoreState;
+  notes: HeaderNotes;
+  /** The number of keys in the current generation. */
+  keyCount: number;
+  /** Approximate length of the resident maps as JSON, in characters, plus `unhandledLength`. */
+  length: number;
+  /** The length of the keys of unhandled events that this owner stored since keys were last removed. */
+  unhandledLength?: number;
+}
+
+/** Returns an entry's share of `OwnedState.length`. */
+export const measureEntry = (key: string, value: unknown) =>
+  value === undefined ? 0 : key.length + estimateJsonLength(value);
+
+/** Reads the state of a machine whose lease this process holds. */
+export async function readOwnedState(
+  tables: Tables,
+  storage: ActorStorage,
+  header: string | null,
+): Promise<OwnedState> {
+  const entries = await readResidentEntries(tables);
+  const { state, notes } = decodeState(storage, header, entries);
+  const keyCount = await countKeys(tables, getKeyGenerations(notes.keysSwapped).current);
+  const length = entries.reduce((sum, [, key, value]) => sum + measureEntry(key, value), 0);
+  return { store: state, notes, keyCount, length };
+}
+
+/** The pages need no shared snapshot, because the takeover has fenced every other writer. */
+async function readResidentEntries({ database, schema, leaseName }: Tables): Promise<Entry[]> {
+  const entries: Entry[] = [];
+  let after: string | undefined = '';
+  while (after !== undefined) {
+    const rows: { key: string; data: string }[] = await database.write(
+      `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND NOT ${IS_KEY_ENTRY}
+       ORDER BY key LIMIT ${PAGE_SIZE}`,
+      [leaseName, after],
+      BULK_TIMEOUT_MS,
+    );
+    entries.push(...rows.map(parseData<Json>));
+    after = rows[PAGE_SIZE - 1]?.key;
+  }
+  return entries;
+}
+
+async function countKeys({ database, schema, leaseName }: Tables, generation: string) {
+  const [row] = await database.write<{ count: string }>(
+    `SELECT count(*) FROM ${schema}.entries WHERE machine = $1 AND starts_with(data, $2)`,
+    [leaseName, getDataPrefix(generation)],
+    BULK_TIMEOUT_MS,
+  );
+  return Number(row?.count);
+}
