@@ -7,7 +7,6 @@ import { HistoryOperationTracker } from '../../history/operation-tracker.ts';
 import type { RunFolder } from '../../results/saved-run.ts';
 import { getBytesPerOperation } from '../../results/summary/statistics-rows.ts';
 import { formatBytes } from '../../utils/format.ts';
-import { withByteCounts } from '../run-bytes.ts';
 import type { Comparison } from './comparison-data.ts';
 
 const NOT_MEASURED = 'n/a';
@@ -21,7 +20,7 @@ export function compareFigures(runs: readonly [RunFolder, RunFolder]): Compariso
 }
 
 function listFigures(run: RunFolder): Record<string, string | undefined> {
-  const { net, stats, availability, workload }: Partial<Results> = withByteCounts(run).results;
+  const { net, stats, availability, workload }: Partial<Results> = run.results;
   const hasOperations = (stats?.count ?? 0) > 0;
   const servers = hasOperations ? net?.servers : undefined;
   const okFraction = hasOperations ? availability?.['ok-fraction'] : undefined;

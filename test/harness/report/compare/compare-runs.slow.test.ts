@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { compareRuns } from '../../../../src/harness/report/compare/compare-runs.ts';
@@ -103,7 +103,7 @@ describe('compareRuns', () => {
       inBoth('program', 'accented.ts'),
       inBoth('verdict', 'valid'),
       inBoth('messages per operation', (sizes.length / results.stats.count).toFixed(2)),
-      inBoth('bytes per operation', perOperation),
+      ['bytes per operation', 'n/a', perOperation],
       inBoth('median operation latency', expect.stringMatching(/^[\d.]+ ms$/)),
       inBoth('maximum operation latency', expect.stringMatching(/^[\d.]+ ms$/)),
       inBoth('median stable latency', `${median} ms`),
@@ -115,9 +115,5 @@ describe('compareRuns', () => {
     writeFileSync(join(old, 'history.ndjson'), '{"index":0,"ti');
     const latencies = ['median operation latency', 'n/a', expect.stringMatching(/ ms$/)];
     expect(compareRuns([old, real], String).figures).toContainEqual(latencies);
-
-    rmSync(join(old, 'messages.ndjson'));
-    const withoutJournal = compareRuns([old, real], String);
-    expect(withoutJournal.figures).toContainEqual(['bytes per operation', 'n/a', perOperation]);
   });
 });
