@@ -30,7 +30,7 @@ describe('README.md', () => {
   it('shows the machine that npm start tests', () => {
     const file = / --bin (\S+\.ts) /.exec(scripts.start)?.[1] as string;
     const blocks = parseCodeBlocks(readPage('README.md')).map(({ text }) => text);
-    expect(blocks).toContain(/^\}\)\.createMachine\(.*?^\}\);/ms.exec(readPage(file))?.[0]);
+    expect(blocks).toContain(/^export default setup\(.*?^\}\);/ms.exec(readPage(file))?.[0]);
   });
 });
 
