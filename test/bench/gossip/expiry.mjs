@@ -54,6 +54,7 @@ async function startNode() {
     now: () => time,
     wallClock: () => time,
     memory: () => processMemory,
+    isService: true,
     hasOpenMembership: true,
     soon: setImmediate,
     generateSeed: () => 1,

@@ -1,7 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { NodeDefinition } from 'maelstate';
 import { type Fault, simulate } from 'maelstate/testing';
-import { createMachine } from 'xstate';
 import broadcast from '../../../machines/broadcast/broadcast.ts';
 import gCounter from '../../../machines/g-counter/g-counter.ts';
 import registers from '../../../machines/txn-rw-register/txn-rw-register.ts';
@@ -78,19 +77,6 @@ const dataTypes: Record<string, DataType> = {
   },
 };
 
-const memory = () => ({ used: 0, limit: Infinity });
-
-/** Gives a node the input of a service, which also probes silent followers. */
-function toService(node: NodeDefinition): NodeDefinition {
-  const create: NodeDefinition['create'] = (options) => {
-    const program = node.create(options);
-    const { config, implementations } = program.machine as any;
-    const context = ({ input }: any) => config.context({ input: { ...input, memory } });
-    return { ...program, machine: createMachine({ ...config, context }, implementations) };
-  };
-  return Object.assign(Object.create(node), { create });
-}
-
 const range = (count: number) => Array.from({ length: count }, (_, index) => index);
 const toId = (node: number | string) => `n${node}`;
 
@@ -161,7 +147,8 @@ async function findMissingWrites(scenario: Scenario, type: DataType): Promise<st
     .toSorted((a, b) => a.time - b.time);
 
   const { history } = await simulate({
-    node: scenario.isService ? toService(type.node) : type.node,
+    node: type.node,
+    options: { asService: scenario.isService ?? false },
     workload: type.workload,
     nodeCount,
     latency,

@@ -143,7 +143,7 @@ export class GossipCluster {
       now,
       wallClock: () => 1.8e12 + this.time + host.skewMs,
       ...(hasDisks && { kept: { ...snapshot, records: [...host.disk] } }),
-      ...(isService && { memory: () => ({ used: 0, limit: memoryLimit }) }),
+      ...(isService && { isService, memory: () => ({ used: 0, limit: memoryLimit }) }),
     };
     const clock = {
       setTimeout: (run: () => void, ms: number) => {

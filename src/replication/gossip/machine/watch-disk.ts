@@ -1,5 +1,5 @@
 import { computeGossipTiming } from '../protocol/timing.ts';
-import { changePhase, type Enqueue, type GossipContext } from './context.ts';
+import type { Enqueue, GossipContext } from './context.ts';
 
 const STALL_TIMER_ID = 'disk.stalled';
 
@@ -10,13 +10,13 @@ export function watchDisk(context: GossipContext, isBusy: boolean, enqueue: Enqu
   if (context.pending.length > 0) enqueue.cancel(STALL_TIMER_ID);
   if (isBusy)
     enqueue.raise({ type: 'disk.stalled' }, { id: STALL_TIMER_ID, delay: getStallMs(context) });
-  if (!context.isDiskStalled) return;
-  changePhase(context, 'disk.synced', enqueue);
+}
+
+export function reportRecovery(enqueue: Enqueue): void {
   enqueue.emit({ type: 'log', text: 'The disk is completing writes again', level: 'info' });
 }
 
 export function reportStall(context: GossipContext, enqueue: Enqueue): void {
-  changePhase(context, 'disk.stalled', enqueue);
   const text = `The disk has not completed a write for ${getStallMs(context) / 1000} s. Until it does, ${context.nodeId} acknowledges no changes and ignores its peers. Check the disk of the data directory.`;
   enqueue.emit({ type: 'log', text, level: 'warning' });
 }

@@ -1,4 +1,4 @@
-import type { EndpointId, GossipProgress } from 'maelstate';
+import type { EndpointId } from 'maelstate';
 import type { ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
 import type { Incoming } from '../protocol/messages.ts';
 import type { Peer, Routes } from '../routing/plan-routes.ts';
@@ -22,8 +22,6 @@ export interface Handover {
   handoverSteps?: number;
   /** The members that the service has found stopped or silent, by asking NATS. */
   absentPeers?: readonly EndpointId[];
-  /** Once set, the node ignores gossip, so that it confirms no entry that it won't pass on. */
-  hasHandedOver?: boolean;
 }
 
 /** Returns the fields with which a handover starts. */
@@ -63,20 +61,12 @@ export function hasConfirmed({ status, version }: Peer, target: VersionVector): 
 }
 
 /**
- * Returns whether one peer, and every other peer that isn't absent, has just confirmed. A lost link
+ * Returns whether one peer, and every other peer that isn't absent, has confirmed. A lost link
  * excuses no peer. After an outage, two stopping nodes could find each other first, and both leave.
  */
-export function hasJustHandedOver(context: Handover & Routes): boolean {
-  const { handoverTarget, hasHandedOver, absentPeers = [], peers } = context;
-  if (!handoverTarget || hasHandedOver) return false;
-  const isConfirmed = (peer: Peer) => hasConfirmed(peer, handoverTarget);
+export function hasHandedOver(context: Handover & Routes): boolean {
+  const { handoverTarget, absentPeers = [], peers } = context;
+  const isConfirmed = (peer: Peer) => hasConfirmed(peer, handoverTarget!);
   const isSettled = (peer: Peer) => isConfirmed(peer) || absentPeers.includes(peer.id);
   return peers.some(isConfirmed) && peers.every(isSettled);
-}
-
-export function getHandoverProgress(context: Handover & Routes): GossipProgress['handover'] {
-  const { handoverTarget, hasHandedOver, peers } = context;
-  if (!handoverTarget) return undefined;
-  if (hasHandedOver) return 'complete';
-  return peers.some((peer) => hasConfirmed(peer, handoverTarget)) ? 'partial' : 'unconfirmed';
 }

@@ -12,8 +12,6 @@ export interface RoutingState extends Routes {
    * the current hub if it differs. Empty on the primary hub.
    */
   hubs: readonly EndpointId[];
-  /** The peers that rely on this node. Only views read this. */
-  followers: readonly EndpointId[];
   /** Whether the primary hub has just started, and is letting its followers connect first. */
   isAwaitingFollowers: boolean;
   /** The time before which no peer counts as lost, because it may still be starting. */
@@ -34,7 +32,6 @@ export function createRoutingState({ nodeId, nodeIds, now }: NodeInput): Routing
     unreached: [],
     primaryHub,
     hubs: [],
-    followers: [],
     isAwaitingFollowers: primaryHub === nodeId,
     graceEndsAt: now() + STARTUP_GRACE_MS,
     owesReport: false,
@@ -53,11 +50,8 @@ export const findPeer = ({ peers }: Routes, id: EndpointId): Peer | undefined =>
 export function replan(node: Router) {
   const { nodeId, nodeIds, primaryHub, isAwaitingFollowers } = node;
   const routes = planRoutes(nodeId, isAwaitingFollowers ? [] : nodeIds, node.peers);
-  const isPrimary = isPrimaryHub(node);
-  const followers = routes.peers.filter((peer) => isPrimary || peer.peerWantsLink);
   return {
-    hubs: isPrimary ? [] : [...new Set([primaryHub, routes.hub ?? primaryHub])],
-    followers: followers.map(({ id }) => id),
+    hubs: isPrimaryHub(node) ? [] : [...new Set([primaryHub, routes.hub ?? primaryHub])],
     owesReport: node.owesReport || !isSameList(routes.unreached, node.unreached),
     ...routes,
   };
