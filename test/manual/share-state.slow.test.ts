@@ -1,16 +1,17 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, test } from '@jest/globals';
-import { packPackage } from '../package/installed-package.ts';
 import { getFileName, isPrinted, parseCodeBlocks, readPage } from '../support/markdown.ts';
 import { describeOnNats } from '../support/nats/nats-server.ts';
+import { isThorough } from '../support/runs.ts';
 import { waitUntil } from '../support/wait-until.ts';
 
+const root = join(import.meta.dirname, '../..');
 const page = readPage('docs/tutorials/share-state.md');
 
 /** The tutorial's ports are 3001 to 3008, those plus 1000, and 4333. */
@@ -57,15 +58,32 @@ function openShell(cwd: string) {
   };
 }
 
+/** Copies the working tree as `git clone` would, without dependencies or a build. */
+function createClone(folder: string): void {
+  const args = ['ls-files', '--cached', '--others', '--exclude-standard', '-z'];
+  const files = execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\0');
+  for (const file of files.filter((name) => name && existsSync(join(root, name))))
+    cpSync(join(root, file), join(folder, file));
+}
+
+/**
+ * At the smallest size, `npm ci` reuses this checkout's dependencies and build, which the same
+ * command made. The clone still has neither until the tutorial runs that command in it.
+ */
+const QUICK_NPM_CI = `npm() {
+  if [ "$*" != ci ]; then command npm "$@"; return; fi
+  test -f package-lock.json && ln -s '${root}/node_modules' . &&
+    tar -C '${root}' --exclude dist/site -cf - dist | tar -xf - && touch dist/.built
+}`;
+
 describeOnNats('the tutorial "Share state between web servers"', () => {
-  test('works from an empty directory, and prints what it shows', async () => {
+  test('works from a clone that is not installed, and prints what it shows', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'tutorial-'));
     const shell = openShell(folder);
     try {
-      const text = page
-        .replace('(cd maelstate && npm ci)\n', '')
-        .replace('$(npm pack --silent ../maelstate)', packPackage(folder));
-      const blocks = parseCodeBlocks(await movePorts(text));
+      createClone(join(folder, 'maelstate'));
+      if (!isThorough) await shell.run(QUICK_NPM_CI);
+      const blocks = parseCodeBlocks(await movePorts(page));
       for (const [index, block] of blocks.entries()) {
         const name = getFileName(block);
         if (name) writeFileSync(join(folder, 'app', name), block.text);
