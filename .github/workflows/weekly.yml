@@ -1,5 +1,5 @@
-# Runs the full-size suite, all slow files on each Node.js version, and tests against the latest
-# releases of Maelstrom and XState.
+# Runs the full-size suite, all slow files on each Node.js version, the default suite with each file
+# isolated, and tests against the latest releases of Maelstrom and XState.
 name: weekly
 
 on:
@@ -45,6 +45,19 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm run test:xstate -- 5
+
+  # Finds a test that passes only because an earlier file left its modules or globals behind.
+  isolated:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: '24'
+          cache: npm
+      - run: npm ci
+      - run: npm run jest -- --runner=jest-runner
 
   versions:
     runs-on: ubuntu-latest
