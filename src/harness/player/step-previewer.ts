@@ -17,17 +17,7 @@ export class StepPreviewer {
   isIdle(choices: readonly string[], choice: string): boolean {
     if (this.#subject.hasHiddenState?.()) return false;
     this.#syncTo(choices);
-    const stepper = this.#stepper;
-    const before = stepper.fingerprint;
-    const waiting = [...stepper.waiting];
-    const isIdle =
-      stepper.choose(choice).every(({ type }) => type === 'arrived' || type === 'lost') &&
-      stepper.fingerprint === before;
-    if (isIdle) {
-      stepper.waiting = waiting;
-      stepper.choices.pop();
-    }
-    return isIdle;
+    return !this.#stepper.chooseUnlessIdle(choice);
   }
 
   #syncTo(choices: readonly string[]): void {

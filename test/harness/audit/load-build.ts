@@ -18,6 +18,8 @@ const readLines = (file: string) =>
 export async function loadBuild(root: string) {
   const load = (file: string) => import(join(root, 'src', file));
   const { performTest } = await load('cli/test-runner/perform-test.ts');
+  const { describeTest } = await load('harness/results/summary/describe-test.ts');
+  const { plainScreen } = await load('harness/results/summary/screen.ts');
   const { completeOptions } = await load('harness/runner/test-options.ts');
   const { checkOptions } = await load('harness/runner/check-options.ts');
   const { runSimulation } = await load('harness/runner/simulate.ts');
@@ -82,11 +84,11 @@ export async function loadBuild(root: string) {
     checkOptions(options, true);
     const node = { bin: 'node.ts', args: [], program };
     const test = await performTest({ options, node }, { strict: run.strict });
-    const { folder, text } = test;
+    const { folder } = test;
     const read = (name: string) => readFileSync(join(folder, name), 'utf8');
     const [, data] = /id="report-data">([^<]*)/.exec(read('report.html'))!;
     const output = {
-      summary: text,
+      summary: describeTest(test, plainScreen),
       paragraph: summarizeRun(JSON.parse(String(gunzipSync(Buffer.from(data!, 'base64'))))),
       challenge: assess(test, options),
       exploration: explore(test, options),

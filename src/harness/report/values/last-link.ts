@@ -32,6 +32,9 @@ interface MissingValue {
   lacking: readonly EndpointId[];
 }
 
+type Link = Pick<RecordedMessage, 'src' | 'dest'>;
+
+const isSameLink = (a: Link, b: Link) => a.src === b.src && a.dest === b.dest;
 const hasArrived = ({ arrivedAt }: RecordedMessage) => arrivedAt.length > 0;
 
 function findHop(path: ValuePath | undefined, node: EndpointId): RecordedMessage | undefined {
@@ -54,59 +57,89 @@ function findHops(path: ValuePath | undefined, node: EndpointId): RecordedMessag
 export function findLastLink(
   recording: Pick<RecordedRun, 'allMessages' | 'messages' | 'kills' | 'values'>,
   run: Pick<SavedRunRecord, 'options' | 'schedule'>,
-  { path, origin, lacking }: MissingValue,
+  value: MissingValue,
 ): LastLink {
   const { allMessages, messages, kills, values } = recording;
-  const carriers = path?.carriers.map(({ message }) => message) ?? [];
+  const { path, origin, lacking } = value;
   const list = allMessages ?? messages.list;
-  const attempts = carriers.filter(({ dest }) => lacking.includes(dest));
-  const attempt =
-    lacking.map((node) => findHop(path, node)).find(Boolean) ??
-    attempts.findLast(hasArrived) ??
-    attempts.at(-1);
-  // A node that only a read shows to have the value has no known time of arrival.
-  const holders = new Map(
-    (path?.holders ?? [])
-      .filter(({ node, messageId }) => messageId !== undefined || node === origin)
-      .toSorted((a, b) => b.firstAt - a.firstAt || b.messageId! - a.messageId!)
-      .map((holder) => [holder.node, holder]),
-  );
-  const keepers = [...holders.keys()].filter(
-    (node) => !lacking.includes(node) && !path?.missingFrom.includes(node),
-  );
   const nodes = getTestNodeIds(run.options);
   const relayed = list.filter(({ src, newValues }) =>
     newValues?.some((index) => nodes[values!.list[index]!.node] !== src),
   );
-  // A node may not be meant to relay, unless the origin can't deliver the value anymore.
-  const needsRelay = run.options.noHeal || !keepers.includes(origin);
-  const senders = keepers.filter(
-    (id) => id === origin || needsRelay || relayed.some(({ src }) => src === id),
-  );
+  const since = findSenders(value, relayed, run.options);
+  const senders = [...since.keys()];
   const chances = list.filter(
-    ({ src, dest, sentAt }) =>
-      lacking.includes(dest) && senders.includes(src) && sentAt >= holders.get(src)!.firstAt,
+    ({ src, dest, sentAt }) => lacking.includes(dest) && sentAt >= (since.get(src) ?? Infinity),
   );
-  const delivered = chances.filter(hasArrived);
-  const link =
-    delivered.find(({ src, dest }) => src === attempt?.src && dest === attempt.dest) ??
-    senders.map((node) => delivered.find(({ src }) => src === node)).find(Boolean) ??
-    attempt ??
-    findIdleLink(senders, lacking, list, run.options);
-  const { src: source = senders[0] ?? origin, dest: target = lacking[0]! } = link ?? {};
-
-  const hops = findHops(path, source);
-  const schedule = withRealEnds(run.schedule, run.options);
-  const isOnLink = ({ src, dest }: RecordedMessage) => src === source && dest === target;
+  const attempt = findAttempt(value);
+  const link = chooseLink(senders, chances, attempt) ??
+    findIdleLink(senders, lacking, list, run.options) ?? {
+      src: senders[0] ?? origin,
+      dest: lacking[0]!,
+    };
+  const isOnLink = (message: Link) => isSameLink(message, link);
   const sent = attempt && isOnLink(attempt) ? attempt : chances.find(isOnLink);
-  const erased = path?.holders.find(({ node }) => node === target);
+  const erased = path?.holders.find(({ node }) => node === link.dest);
   const fault = erased
-    ? findNextKill(kills, target, erased.lastAt)?.fault
-    : sent && !hasArrived(sent)
-      ? findMessageLossCause(sent, toSeconds(sent.sentAt), schedule)?.fault
-      : undefined;
-  const isRelay = relayed.some(isOnLink);
-  return { source, target, isRelay, hops, attempt, fault: fault?.to === NEVER ? undefined : fault };
+    ? findNextKill(kills, link.dest, erased.lastAt)?.fault
+    : findFault(sent, run);
+  return {
+    source: link.src,
+    target: link.dest,
+    isRelay: relayed.some(isOnLink),
+    hops: findHops(path, link.src),
+    attempt,
+    fault: fault?.to === NEVER ? undefined : fault,
+  };
+}
+
+function findAttempt({ path, lacking }: MissingValue): RecordedMessage | undefined {
+  const carriers = path?.carriers.map(({ message }) => message) ?? [];
+  const attempts = carriers.filter(({ dest }) => lacking.includes(dest));
+  return (
+    lacking.map((node) => findHop(path, node)).find(Boolean) ??
+    attempts.findLast(hasArrived) ??
+    attempts.at(-1)
+  );
+}
+
+/** Returns the nodes that should have passed a value on, and when each got it, latest first. */
+function findSenders(
+  { path, origin, lacking }: MissingValue,
+  relayed: readonly RecordedMessage[],
+  { noHeal }: SavedRunRecord['options'],
+): Map<EndpointId, number> {
+  // A node that only a read shows to have the value has no known time of arrival.
+  const keepers = (path?.holders ?? [])
+    .filter(({ node, messageId }) => messageId !== undefined || node === origin)
+    .toSorted((a, b) => b.firstAt - a.firstAt || b.messageId! - a.messageId!)
+    .filter(({ node }) => !lacking.includes(node) && !path?.missingFrom.includes(node));
+  // A node may not be meant to relay, unless the origin can't deliver the value anymore.
+  const needsRelay = noHeal || !keepers.some(({ node }) => node === origin);
+  const senders = keepers.filter(
+    ({ node }) => node === origin || needsRelay || relayed.some(({ src }) => src === node),
+  );
+  return new Map(senders.map(({ node, firstAt }) => [node, firstAt]));
+}
+
+/** Prefers a link that delivered one of `chances`, the messages that could have carried the value. */
+function chooseLink(
+  senders: readonly EndpointId[],
+  chances: readonly RecordedMessage[],
+  attempt: RecordedMessage | undefined,
+): Link | undefined {
+  const delivered = chances.filter(hasArrived);
+  if (attempt && delivered.some((message) => isSameLink(message, attempt))) return attempt;
+  return senders.map((node) => delivered.find(({ src }) => src === node)).find(Boolean) ?? attempt;
+}
+
+/** Returns the fault that kept a message from arriving. */
+function findFault(
+  sent: RecordedMessage | undefined,
+  { schedule, options }: Pick<SavedRunRecord, 'options' | 'schedule'>,
+): Fault | undefined {
+  if (!sent || hasArrived(sent)) return undefined;
+  return findMessageLossCause(sent, toSeconds(sent.sentAt), withRealEnds(schedule, options))?.fault;
 }
 
 /** Finds a link that the nodes used at any time, in either direction, or else one in the topology. */
@@ -115,7 +148,7 @@ function findIdleLink(
   lacking: readonly EndpointId[],
   messages: readonly RecordedMessage[],
   options: SavedRunRecord['options'],
-): { src: EndpointId; dest: EndpointId } | undefined {
+): Link | undefined {
   const links = senders.flatMap((src) => lacking.map((dest) => ({ src, dest })));
   const used = new Set(messages.map(({ src, dest }) => `${src} ${dest}`));
   const topology = buildTopology(options.topology, getTestNodeIds(options));
