@@ -3,7 +3,7 @@
 import { parseExact } from '../../../node/wire/json/exact-json.ts';
 import type { Validity } from '../../checkers/finding.ts';
 import type { OutcomeCounts, Results } from '../../checkers/checker.ts';
-import type { StaleValue } from '../../checkers/workloads/set-checker.ts';
+import type { StaleValue } from '../../checkers/workloads/set-elements.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { float, keyword, keywordMap, list, prettyPrintEdn, set, TaggedMap } from './print-edn.ts';
 

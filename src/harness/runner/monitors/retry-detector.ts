@@ -1,6 +1,6 @@
 import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
-import type { TrackedRpc } from './pending-request-tracker.ts';
+import type { TrackedRpc } from './node-traffic.ts';
 import { omitMsgId } from '../../cluster/network/network.ts';
 
 /** The shortest wait, in nanoseconds, that can count as a node's RPC timeout. */

@@ -5,7 +5,8 @@ import type { Nanoseconds } from '../../cluster/time/clock.ts';
 import { isService } from '../../cluster/services/services.ts';
 import { Suspicion, addExplanation } from '../../checkers/finding.ts';
 import { describeRpcWait, type RpcWait } from './describe-wait.ts';
-import type { TrackedRpc, PendingRequestTracker } from './pending-request-tracker.ts';
+import type { TrackedRpc } from './node-traffic.ts';
+import type { PendingRequestTracker } from './pending-request-tracker.ts';
 import { MIN_RPC_TIMEOUT_NS, RetryDetector } from './retry-detector.ts';
 
 /**

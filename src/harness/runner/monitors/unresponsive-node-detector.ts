@@ -14,12 +14,8 @@ import {
 import { createHintFinding, type Suspicion, addExplanation } from '../../checkers/finding.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { RpcTimeoutDetector } from './rpc-timeout-detector.ts';
-import {
-  type ArrivedRequest,
-  getRequestKey,
-  type TrackedRpc,
-  PendingRequestTracker,
-} from './pending-request-tracker.ts';
+import { type ArrivedRequest, getRequestKey, type TrackedRpc } from './node-traffic.ts';
+import { PendingRequestTracker } from './pending-request-tracker.ts';
 import {
   describeMisdirectedReply,
   describeWaitCycle,

@@ -16,7 +16,7 @@ import type { EntryRange } from '../../../replication/gossip/crdts/replicated-lo
  * - `checkpoint`: a `Checkpoint`.
  */
 
-/** Raise this, and add a fixture, if an older release would misread a message. */
+/** Raise this, and add a fixture, if a reader of the current format would misread a message. */
 export const STREAM_FORMAT = 1;
 
 /** The service whose data a stream holds. */
