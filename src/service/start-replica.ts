@@ -212,7 +212,7 @@ export async function startReplica(
         if (!wire) return;
         serveNodeReports(wire, report);
         receiveMessages(wire, nodeId, (message) => hasStopped() || deliver(message));
-        serveBackups(wire, nodeId, createBackup);
+        serveBackups(wire, nodeId, createBackup, log);
       },
       announce(address) {
         isAnnounced = true;
