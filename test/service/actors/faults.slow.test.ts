@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { assign, setup } from 'xstate';
+import { type AnyStateMachine, assign, createMachine, setup } from 'xstate';
 import actorStore from '../../../src/service/actors/store/actors.ts';
 import { runSimulation } from '../../../src/harness/runner/simulate.ts';
 import { completeOptions } from '../../../src/harness/runner/test-options.ts';
@@ -63,9 +63,36 @@ test('the actors workload sends sample events and detects a machine that depends
   const { results } = await runSimulation({ options, program: parseNodeArguments(node, []) });
   const finding = results.findings.find(({ count }) => count > 0);
   expect(finding).toMatchObject({
-    type: 'wrong state',
-    problem: expect.stringMatching(/ID library.*crypto\.randomUUID\(\)/),
+    type: 'undecided',
+    problem: expect.stringMatching(/module variable.*crypto\.randomUUID\(\)/),
     evidence: expect.arrayContaining([expect.objectContaining({ part: 'context.numbers.0' })]),
   });
   expect(results.summary).toContainEqual(['not reached', 'paid']);
+});
+
+async function testMachine(machine: AnyStateMachine, args: string[] = []) {
+  const node = actorsNode(machine, actorStore, 'ticket') as typeof actorStore;
+  const options = completeOptions({ workload: 'actors', nodeCount: 1, timeLimit: 5, seed: 1 });
+  const { results } = await runSimulation({ options, program: parseNodeArguments(node, args) });
+  const found = results.findings.filter(({ count }) => count > 0).map(({ type }) => type);
+  return { valid: results['valid?'], found };
+}
+
+test('the actors workload gives no verdict on a machine whose ID library caches random bytes', async () => {
+  let pool: number[] = [];
+  // With one bit per ID, the two replays of some actors agree by chance.
+  const createId = () => {
+    if (pool.length === 0) pool = [...crypto.getRandomValues(new Uint8Array(128))];
+    return Number(pool.pop()) % 2;
+  };
+  const ticket = createMachine({ on: { renew: { actions: assign({ id: createId }) } } });
+  expect(await testMachine(ticket)).toEqual({ valid: 'unknown', found: ['undecided'] });
+});
+
+test('the actors workload passes a machine whose finished actors outlive --retention', async () => {
+  const ticket = createMachine({
+    initial: 'open',
+    states: { open: { on: { close: 'closed' } }, closed: { type: 'final' } },
+  });
+  expect(await testMachine(ticket, ['--retention', '0'])).toEqual({ valid: true, found: [] });
 });

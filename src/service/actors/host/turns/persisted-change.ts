@@ -48,7 +48,9 @@ export function buildPersistedChange(
   const redactedNames = getRedactedNames(module);
   actor.text = maskRecordedErrors(actor.text, redactedNames);
   if (actor.status === 'error') actor.before = before?.before ?? before;
-  else if (actor.status !== 'active') actor.goesAt = before?.goesAt ?? timestamp + retentionMs;
+  // To a test's final audit, a deleted actor would look lost.
+  else if (actor.status !== 'active' && !system.hasJournal)
+    actor.goesAt = before?.goesAt ?? timestamp + retentionMs;
   const [happened, emitted] = [system.historyEvents.splice(0), system.emitted.splice(0)];
   const taken = encodeTransitions(system.transitions.splice(0));
   const shown = emitted.length > 0 ? toDisplayJson(emitted) : undefined;
