@@ -89,8 +89,11 @@ function findPrivateStateGetters(error: Error): string[] {
 /**
  * Gives a blank `Error` the class and the properties in a record. The caller creates the error first, because the
  * record can refer back to it.
+ *
+ * @param isStored `false` for an error in a request, which can name any class. It becomes an instance of the nearest
+ *   class that is known without a heap scan, and is stored as one, so that it causes no scan later either.
  */
-export function restoreError(error: Error, record: unknown): Error {
+export function restoreError(error: Error, record: unknown, isStored = true): Error {
   if (!isPlainObject(record)) throw new TypeError('Invalid error record');
   const { [METADATA]: metadata, ...fields } = record;
   if (metadata === undefined) {
@@ -110,8 +113,11 @@ export function restoreError(error: Error, record: unknown): Error {
       error,
       getKnownErrorPrototype(id) ?? createSubstitutePrototype(id, fields['code']),
     );
-  else if (lineage.split('<', MAX_LINEAGE_CLASSES + 1).length <= MAX_LINEAGE_CLASSES)
-    Object.setPrototypeOf(error, findErrorPrototype(id));
+  else {
+    if (lineage.split('<', MAX_LINEAGE_CLASSES + 1).length <= MAX_LINEAGE_CLASSES)
+      Object.setPrototypeOf(error, findErrorPrototype(id, isStored));
+    if (!isStored) storedClasses.delete(error);
+  }
   delete error.stack;
   const inherited: string[] = [];
   for (const [field, value] of Object.entries(fields)) {

@@ -5,7 +5,7 @@
 
 import type { Log } from '../../../node/api/log.ts';
 
-/** Clients can name classes that don't exist, and each heap scan blocks the event loop. */
+/** Stored errors can name classes that no longer exist, and each heap scan blocks the event loop. */
 const MAX_HEAP_SCANS = 3;
 
 /** The lineages that have caused a heap scan. */

@@ -159,10 +159,15 @@ export function pack(
   return stringify(encoded, Object.fromEntries(types));
 }
 
-/** Deserializes a string produced by `pack`. */
+/**
+ * Deserializes a string produced by `pack`.
+ *
+ * @param isStored `false` if the text comes from a request. See `restoreError`.
+ */
 export function unpack(
   text: string,
   revivers: Record<string, (payload: any) => unknown> = {},
+  isStored = true,
 ): any {
   // In a cycle, `devalue` calls a reviver several times, at first with an incomplete payload. So each payload gets
   // one blank object, which is filled in after parsing.
@@ -175,9 +180,10 @@ export function unpack(
     if (!blanks.has(payload)) blanks.set(payload, { blank: create(), fill });
     return blanks.get(payload)?.blank;
   };
+  const fillError = (blank: Error, record: unknown) => restoreError(blank, record, isStored);
   const value = parse(text, {
     ...revivers,
-    Error: (record) => defer(record, () => new Error(), restoreError),
+    Error: (record) => defer(record, () => new Error(), fillError),
     Entries: (entries) => defer(entries, () => ({}), defineEntries),
     Named: (payload) => {
       const [base, properties, kind] = payload;
@@ -241,5 +247,5 @@ export interface PayloadFields {
 
 /** Returns the event or input of a request, unpacking it if necessary. */
 export function decodePayload(body: PayloadFields): unknown {
-  return body.packed === undefined ? (body.event ?? body.input) : unpack(body.packed);
+  return body.packed === undefined ? (body.event ?? body.input) : unpack(body.packed, {}, false);
 }
