@@ -12,6 +12,7 @@ import { OutboxDispatcher } from '../messaging/outbox-dispatcher.ts';
 import type { ServiceRegistry } from '../messaging/service-registry.ts';
 import { listUndelivered } from '../messaging/undelivered.ts';
 import type { OutboxUpdate } from '../store/deliveries.ts';
+import { maskUrls } from '../masking/mask-text.ts';
 
 /** How long `commitExit` waits. After that, the next owner recovers as it does after a crash. */
 const EXIT_TIMEOUT_MS = 3000;
@@ -96,7 +97,7 @@ export class OwnerSession {
           return true;
         }
         log(
-          `${id}: Event "${decodeSentEvent(delivery).type}" was not delivered: ${problem}`,
+          `${id}: Event "${decodeSentEvent(delivery).type}" was not delivered: ${maskUrls(problem)}`,
           'warning',
         );
         const result = await this.host.serve({ type: 'refused', id, delivery, problem });

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { UNPRINTABLE } from '../../../node/runtime/log-text.ts';
 import { getMessageOrName, isError, isPlainObject } from '../values/properties.ts';
-import { maskText } from './mask-text.ts';
+import { maskCredentials, maskText } from './mask-text.ts';
 import { maskPrintedUrls, maskUrlsInText } from './mask-url.ts';
 
 /* Formats thrown values for logs and responses, with their credentials masked. */
@@ -13,14 +13,23 @@ const PRINT_LIMITS = { depth: 1, maxArrayLength: 10, maxStringLength: 1000 };
  * Returns the message of an error, or a description of any other thrown value. Never throws, and never
  * returns an empty string.
  */
-export function getErrorMessage(error: unknown): string {
+export const getErrorMessage = (error: unknown): string => getMaskedMessage(error, maskText);
+
+/**
+ * Like `getErrorMessage`, for the sender of an event that the machine rejects. It keeps the queries of
+ * URLs, because the message can have a link for that sender.
+ */
+export const getRejectionMessage = (error: unknown, names?: readonly string[]): string =>
+  getMaskedMessage(error, (text) => maskCredentials(text, names));
+
+function getMaskedMessage(error: unknown, mask: (text: string) => string): string {
   try {
     const message: unknown = isError(error) ? getMessageOrName(error) : error;
     // `String()` would expand every element of an array, and returns "[object Object]" for a plain object.
     const isData = Array.isArray(message) || isPlainObject(message);
-    return (!isData && maskText(String(maskPrintedUrls(message)))) || describeError(message);
+    return (!isData && mask(String(maskPrintedUrls(message)))) || describeError(message, mask);
   } catch {
-    return describeError(error);
+    return describeError(error, mask);
   }
 }
 
@@ -51,9 +60,9 @@ export function getStackFrames(error: unknown): string {
 }
 
 /** Formats an error with its stack and cause. Never throws. */
-export function describeError(error: unknown): string {
+export function describeError(error: unknown, mask: (text: string) => string = maskText): string {
   try {
-    return maskText(inspect(maskPrintedUrls(error), PRINT_LIMITS));
+    return mask(inspect(maskPrintedUrls(error), PRINT_LIMITS));
   } catch {
     return UNPRINTABLE;
   }

@@ -3,7 +3,13 @@ import { getTextFormat, pack, TAGGED_JSON_PREFIX, unpack } from '../values/seria
 import { Tagged } from '../values/encoder.ts';
 import { isError, isPlainObject } from '../values/properties.ts';
 import { collectParts, copyMembers } from './copy-members.ts';
-import { CREDENTIAL_SUFFIX, maskText, REDACTED, toAlternatives } from './mask-text.ts';
+import {
+  CREDENTIAL_SUFFIX,
+  maskCredentials,
+  maskText,
+  REDACTED,
+  toAlternatives,
+} from './mask-text.ts';
 import { isUrl, maskUrl } from './mask-url.ts';
 
 /*
@@ -13,9 +19,9 @@ import { isUrl, maskUrl } from './mask-url.ts';
  * the running machine must keep seeing the original error.
  */
 
-/** Binary data is stored as Base64, which hides the names of raw headers. Credentials in a URL have no name. */
+/** Binary data is stored as Base64, which hides the names of raw headers. Credentials in a URL or its query have no name. */
 const MAY_HAVE_CREDENTIALS = new RegExp(
-  String.raw`${CREDENTIAL_SUFFIX}|"auth"|Uint8Array|"URL|://[^/"]*(?:@|:(?!\d+[/"]))`,
+  String.raw`${CREDENTIAL_SUFFIX}|"auth"|Uint8Array|"URL|://[^/"]*(?:@|:(?!\d+[/"]))|\?`,
   'i',
 );
 
@@ -55,19 +61,22 @@ export function maskRecordedErrors(text: string, names: readonly string[] = []):
   const format = getTextFormat(text);
   const stored: StoredValue = format === 'packed' ? unpackWithReferences(text) : JSON.parse(text);
   const masker = new ErrorMasker(names);
+  // The machine reads these errors again after a restart, and may need a link in one of them.
+  const linkKeeper = new ErrorMasker(names, maskCredentials);
+  const snapshotMasker = stored.snapshot?.error === undefined ? linkKeeper : masker;
   const maskSnapshot = (part: StoredSnapshot | Tagged | undefined) => {
     const snapshot = (part instanceof Tagged ? part.payload : part) as StoredSnapshot | undefined;
-    if (snapshot?.error !== undefined) snapshot.error = masker.maskError(snapshot.error);
+    if (snapshot?.error !== undefined) snapshot.error = snapshotMasker.maskError(snapshot.error);
     for (const child of Object.values(snapshot?.children ?? {})) maskSnapshot(child?.snapshot);
   };
   maskSnapshot(stored.snapshot);
   for (const { snapshot } of stored.ended?.values() ?? []) maskSnapshot(snapshot);
   for (const task of stored.tasks ?? []) {
-    task.args.event = masker.maskNestedErrors(task.args.event);
-    task.params &&= masker.maskNestedErrors(task.params, task.args.context);
+    task.args.event = linkKeeper.maskNestedErrors(task.args.event);
+    task.params &&= linkKeeper.maskNestedErrors(task.params, task.args.context);
   }
   stored.events &&= stored.events.map((event) => masker.maskNestedErrors(event));
-  if (masker.revision === 0) return text;
+  if (masker.revision + linkKeeper.revision === 0) return text;
   if (format === 'packed') return packWithReferences(stored);
   return (format === 'tagged' ? TAGGED_JSON_PREFIX : '') + JSON.stringify(stored);
 }
@@ -129,11 +138,11 @@ export class ErrorMasker {
   /** The masked copy of each part of an error, so that the part is also masked where it occurs alone. */
   readonly #masked = new Map<unknown, unknown>();
 
-  constructor(names: readonly string[]) {
+  constructor(names: readonly string[], mask = maskText) {
     const listed = names.length > 0 ? `|${toAlternatives(names)}` : '';
     const secretName = new RegExp(`^(?:[\\w-]*(?:${CREDENTIAL_SUFFIX})${listed})$`, 'i');
     this.#isSecretName = memoizeLast((name) => secretName.test(name));
-    this.#maskText = memoizeLast((text) => maskText(text, names));
+    this.#maskText = memoizeLast((text) => mask(text, names));
   }
 
   /**

@@ -26,9 +26,16 @@ const USER_AND_PASSWORD = String.raw`[^\s"/:?#,([]*:(?!\d+[/?#']|//)(?:(?!://)[^
  * because a lookbehind would run at every position of the text.
  */
 const USER_INFO = new RegExp(
-  String.raw`://(?!@)(?:${USER_AND_PASSWORD}|[\w.~%+=$!*@-]+)(?=@)`,
+  String.raw`(://)(?!@)(?:${USER_AND_PASSWORD}|[\w.~%+=$!*@-]+)(?=@)`,
   'g',
 );
+
+/**
+ * A URL and its query, without the punctuation of a sentence or a string literal around them. A
+ * `file:` URL is a stack frame, whose line number follows the query.
+ */
+const QUERY =
+  /(:\/\/(?<!file:\/\/)(?:(?!:\/\/)[^\s"?])*\?)[^\s"]*(?:[^\s"'`\\,.;:)\]}>]|(?<=\(hidden)\))/g;
 
 /** Returns the source of a regular expression that matches any of these names literally. */
 export const toAlternatives = (names: readonly string[]): string =>
@@ -37,15 +44,19 @@ export const toAlternatives = (names: readonly string[]): string =>
 const escapeCharacter = (character: string) =>
   `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
+/** Like `maskCredentials`, but also masks the queries of URLs, which often hold an API key. */
+export const maskText: typeof maskCredentials = (text, names, shouldMask) =>
+  maskQueries(maskCredentials(text, names, shouldMask), shouldMask);
+
 /**
  * Masks the values of credential headers, and of the properties in `names`, in raw HTTP headers,
  * JSON, and the output of `util.inspect`. Names match in any case. An unquoted value is masked up
- * to the end of its line. Also masks the user info of URLs, but not their queries, which actions
- * and clients may need. Never throws: if the text can't be searched, all of it is masked.
+ * to the end of its line. Also masks the user info of URLs, but not their queries, because the
+ * machine and its caller may need a link. Never throws: a text that can't be searched is all masked.
  *
  * @param shouldMask Receives the text between the previous value and the next one.
  */
-export function maskText(
+export function maskCredentials(
   text: string,
   names: readonly string[] = [],
   shouldMask = (_before: string) => true,
@@ -61,14 +72,24 @@ export function maskText(
  * The part of `maskText` that masks URLs. Use it alone for a finished message, in which `authorization:`
  * can be a state's name. Never throws.
  */
-export function maskUserInfo(text: string, shouldMask = (_before: string) => true): string {
+export const maskUrls = (text: string): string => maskQueries(maskUserInfo(text));
+
+/** The part of `maskCredentials` that masks URLs. Never throws. */
+export const maskUserInfo = (text: string, shouldMask?: (before: string) => boolean): string =>
+  maskUrlParts(text, USER_INFO, shouldMask);
+
+const maskQueries = (text: string, shouldMask?: (before: string) => boolean): string =>
+  maskUrlParts(text, QUERY, shouldMask);
+
+/** Masks each match of a pattern, except for its first group, which starts the match. */
+function maskUrlParts(text: string, pattern: RegExp, shouldMask = (_before: string) => true) {
   let end = 0;
   try {
     if (!text.includes('://')) return text; // This is faster than a regular expression.
-    return text.replaceAll(USER_INFO, (match, start: number) => {
-      const before = `${text.slice(end, start)}://`;
+    return text.replaceAll(pattern, (match, kept: string, start: number) => {
+      const before = text.slice(end, start) + kept;
       end = start + match.length;
-      return shouldMask(before) ? `://${REDACTED}` : match;
+      return shouldMask(before) ? kept + REDACTED : match;
     });
   } catch {
     return REDACTED;

@@ -1,7 +1,6 @@
 import { type AnyEventObject, type AnyStateMachine, initialTransition } from 'xstate';
 import { toTakenTransition } from '../../../node/statechart/taken-transition.ts';
 import type { Json } from '../../../node/wire/json/json-value.ts';
-import { UNDELIVERED } from '../api/undelivered-event.ts';
 import { decodeSentEvent } from '../state/delivery.ts';
 import { toActorDetails, toDisplayJson } from './actor-view.ts';
 import type { ActorHistory, HistoryEntry } from '../api/follow-actor.ts';
@@ -20,7 +19,7 @@ import { getBehaviorDigest } from '../history/behavior-digest.ts';
 import type { HistoryRecord } from '../history/history-store.ts';
 import { maskEmitted } from '../history/mask-emitted.ts';
 import { maskNestedErrors, maskRecordedErrors } from '../masking/mask-errors.ts';
-import { maskUserInfo } from '../masking/mask-text.ts';
+import { maskReason } from '../history/serialize-events.ts';
 import { decodeTransitions, type RecordedTransitions } from '../history/recorded-transitions.ts';
 
 /** The contents of `HistoryRecord.events`. */
@@ -116,8 +115,7 @@ const formatSentEvent = ({ key: delivery, to, event }: NonNullable<HistoryRecord
 function formatEvent(event: ActorHistoryEvent) {
   const child = event[CHILD_ID_KEY];
   return {
-    ...copyEvent(event),
-    ...(event.type === UNDELIVERED && event['reason'] && { reason: maskUserInfo(event['reason']) }),
+    ...copyEvent(maskReason(event)),
     ...(child !== undefined && { to: child }),
   };
 }

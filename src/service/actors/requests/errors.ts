@@ -3,7 +3,7 @@ import { definesState } from '../../../node/statechart/paths.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { clip } from '../../../node/wire/quote.ts';
 import type { ActorCommand } from './actor-requests.ts';
-import { getErrorMessage } from '../masking/describe-error.ts';
+import { getRejectionMessage } from '../masking/describe-error.ts';
 import type { MachineModule } from '../api/machine-module.ts';
 import { decodePayload } from '../values/serialization.ts';
 import type { PersistedActor } from '../state/persisted-actor.ts';
@@ -40,7 +40,7 @@ export function createMachineFailureError(
     isInputMissing && readsInput(machine)
       ? ` (the machine reads its input, but none was provided; ${remedy})`
       : '';
-  const text = `failed to process ${operation}, so nothing was changed: ${getErrorMessage(error)}${hint}`;
+  const text = `failed to process ${operation}, so nothing was changed: ${getRejectionMessage(error)}${hint}`;
   return new RpcError('abort', `${subject} ${text}`);
 }
 
