@@ -17,6 +17,7 @@ export const callerOf =
         headers: key === undefined ? {} : { 'idempotency-key': key },
         ...(body && { body: JSON.stringify(body) }),
       }),
+      () => true,
     );
     const json = await response.json();
     onResponse?.(json);

@@ -20,7 +20,7 @@ const program = `
 import { lights } from './lights';
 console.log((await lights.send('1', { type: 'go' })).value);
 const page = new Request('http://localhost/lights', { headers: { accept: 'text/html' } });
-console.log((await (await lights.fetch(page)).text()).length > 50_000);
+console.log((await (await lights.fetch(page, () => true)).text()).length > 50_000);
 await lights.close();
 `;
 
@@ -32,7 +32,7 @@ export default function Layout({ children }: { children: React.ReactNode }) {
 
 const route = `
 import { lights } from '../../../lights';
-const answer = (request: Request) => lights.fetch(request);
+const answer = (request: Request) => lights.fetch(request, () => true);
 export { answer as GET, answer as POST };
 `;
 

@@ -13,7 +13,7 @@ test('the first backup after each restart has every acknowledged actor', async (
     const carts = await serve(cart, options);
     try {
       let response: Response;
-      while (!(response = await carts.fetch(new Request('http://localhost/backup'))).ok)
+      while (!(response = await carts.fetch(new Request('http://localhost/backup'), () => true)).ok)
         await nextTurn();
       const { snapshot } = (await response.json()) as any;
       expect(Object.keys(snapshot.applied.state.actors)).toEqual(ids);

@@ -7,6 +7,7 @@ import { createMachine, fromPromise } from 'xstate';
 import echo from '../../machines/echo/echo.ts';
 import locks from '../../machines/locks/locks.ts';
 import flags from '../../machines/flags/flags.ts';
+import { OWN_PORT } from '../../src/service/http/authorize.ts';
 import cart from '../support/actors/cart.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { ServiceProcess } from '../support/nats/service-process.ts';
@@ -21,7 +22,7 @@ const fetchJson = async (
   event?: object,
 ) => {
   const init = event && { method: 'POST', body: JSON.stringify(event) };
-  const response = await served.fetch(new Request(`http://shop.example${path}`, init));
+  const response = await served.fetch(new Request(`http://shop.example${path}`, init), () => true);
   return [response.status, await response.json()];
 };
 
@@ -78,7 +79,7 @@ test('a request without an event or with an already consumed body gets an explan
   const fetchErrorText = async (init: RequestInit, isRead = false) => {
     const request = new Request('http://shop.example/cart/42', { method: 'POST', ...init });
     if (isRead) await request.text();
-    const { text } = (await (await carts.fetch(request)).json()) as { text: string };
+    const { text } = (await (await carts.fetch(request, OWN_PORT)).json()) as { text: string };
     return text;
   };
   const noEventMessage = 'The request has no event. Send a JSON body such as {"type":"add"}.';
@@ -167,9 +168,9 @@ test('the alert rules refer only to metrics that the service exports', async () 
     ...quiet,
   });
   await carts.send('1', { type: 'add', item: 'tea' });
-  const response = await carts.fetch(new Request('http://shop.example/carts/metrics'));
+  const response = await carts.fetch(new Request('http://shop.example/carts/metrics'), () => true);
   const gossip = await serve(flags, quiet);
-  const gossipResponse = await gossip.fetch(new Request('http://shop.example/metrics'));
+  const gossipResponse = await gossip.fetch(new Request('http://shop.example/metrics'), () => true);
   await gossip.close();
   const metrics = (await response.text()) + (await gossipResponse.text());
   const rules = readFileSync(join(import.meta.dirname, '../../src/service/alerts.yml'), 'utf8');

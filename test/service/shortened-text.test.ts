@@ -22,7 +22,10 @@ describe.each(['', 'a'])('long text that starts with %j is cut between character
     const chats = await serve(createMachine({ id: 'chat', context: { text } }), { log() {} });
     try {
       await chats.start('1');
-      const response = await chats.fetch(new Request('http://localhost/chat?with=excerpt'));
+      const response = await chats.fetch(
+        new Request('http://localhost/chat?with=excerpt'),
+        () => true,
+      );
       const { actors } = (await response.json()) as { actors: { excerpt: string }[] };
       expect(actors[0]?.excerpt).toMatch(WHOLE_CHARACTERS);
     } finally {

@@ -60,7 +60,7 @@ test('control characters in names corrupt neither the metrics nor the log of a s
   const logged: string[] = [];
   const orders = await serve(machine, { id: 'n"0', log: (text) => void logged.push(text) });
   await orders.send(RAW, { type: 'go' });
-  const response = await orders.fetch(new Request('http://shop.example/metrics'));
+  const response = await orders.fetch(new Request('http://shop.example/metrics'), () => true);
   const samples = parseSamples(await response.text());
   await orders.close();
   expect(samples.filter((line) => line.includes('[2J'))).toHaveLength(2); // the state and the event

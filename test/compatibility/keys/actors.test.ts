@@ -38,6 +38,7 @@ async function startProxy(service: Served): Promise<string> {
       const { method, headers, url } = request;
       const response = await service.fetch(
         new Request(url, { method, headers, ...(method === 'POST' && { body }) }),
+        () => true,
       );
       if (method !== 'POST') return response;
       deliveries.add(`POST ${new URL(url).pathname}`);
@@ -57,7 +58,7 @@ async function recordResponses(orders: Served, warehouse: Served): Promise<void>
   const request = (label: string, method: string, path: string, body?: object, service = orders) =>
     callerOf(service, (response) => http.record(label, response))(method, path, body);
   const get = (path: string, headers = {}) =>
-    orders.fetch(new Request(`http://localhost${path}`, { headers }));
+    orders.fetch(new Request(`http://localhost${path}`, { headers }), () => true);
 
   await waitUntil(
     async () =>

@@ -7,8 +7,9 @@ const { PORT = '3000', DATA_DIR = 'data' } = process.env;
 const orders = await serve(order, { dataDir: DATA_DIR, path: '/orders' });
 
 const app = express();
+const handle = (request: Request) => orders.fetch(request, () => true); // For local use only.
 // Mount the service before express.json(), which consumes the request body.
-app.all(/^\/orders/, getRequestListener(orders.fetch, { overrideGlobalObjects: false }));
+app.all(/^\/orders/, getRequestListener(handle, { overrideGlobalObjects: false }));
 app.use(express.json());
 app.post('/cart/:id/:item', async (request, response) => {
   const { id, item } = request.params;

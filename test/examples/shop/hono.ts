@@ -13,7 +13,8 @@ app.post('/cart/:id/:item', async (context) => {
   if (!taken) return context.text('This order no longer accepts items.\n', 409);
   return context.text(`Your cart has ${cart.items.join(', ')}.\n`);
 });
-app.all('/orders/*', (context) => orders.fetch(context.req.raw));
+// Allows every request, which is safe only because the server listens on the loopback interface.
+app.all('/orders/*', (context) => orders.fetch(context.req.raw, () => true));
 
 const server = listen({ fetch: app.fetch, hostname: '127.0.0.1', port: Number(PORT) });
 

@@ -64,7 +64,7 @@ export const post = (type: string, body: object): HttpCall => ({
 
 /** Returns a function that calls a service that is mounted at `path`. */
 export const createCaller =
-  (service: Pick<Served, 'fetch'>, path: string, authorize?: Authorize) =>
+  (service: Pick<Served, 'fetch'>, path: string, authorize: Authorize = () => true) =>
   async ({ method, route, body, headers = {} }: HttpCall) => {
     const init = { method, headers, ...(body !== undefined && { body: JSON.stringify(body) }) };
     const request = new Request(`http://shop.example${path}${route}`, init);

@@ -39,7 +39,8 @@ async function fill(services: any[], maxCount = 1000): Promise<number> {
 }
 
 async function getStatus(service: any) {
-  return (await (await service.fetch(new Request('http://localhost/status'))).json()).gossip;
+  return (await (await service.fetch(new Request('http://localhost/status'), () => true)).json())
+    .gossip;
 }
 
 it.each([1, 2, 4])(

@@ -22,7 +22,7 @@ const letters = await serve(machine, { path: '/letters', log: () => {} });
 afterAll(() => letters.close());
 
 const get = (path: string, accept = '*/*') =>
-  letters.fetch(new Request(`http://shop.example${path}`, { headers: { accept } }));
+  letters.fetch(new Request(`http://shop.example${path}`, { headers: { accept } }), () => true);
 
 test('the service root returns the console to browsers and the actor list to other clients', async () => {
   const page = await get('/letters', 'text/html,*/*;q=0.8');
@@ -52,12 +52,12 @@ test('the console ETag changes when the machine changes', async () => {
     method: 'HEAD',
     headers: { accept: 'text/html' },
   });
-  expect(getEtag(await letters.fetch(request))).toBe(etag);
+  expect(getEtag(await letters.fetch(request, () => true))).toBe(etag);
   const otherService = await serve(createMachine({ id: 'letter' }), {
     path: '/letters',
     log: () => {},
   });
-  expect(getEtag(await otherService.fetch(request))).not.toBe(etag);
+  expect(getEtag(await otherService.fetch(request, () => true))).not.toBe(etag);
   await otherService.close();
 });
 
@@ -80,7 +80,7 @@ test('the service counts actors by state and status and lists failed actors with
 
 test('a service without a base path returns the console at the root for any Accept header', async () => {
   const plain = await serve(createMachine({ id: 'plain' }), { log: () => {} });
-  const page = await plain.fetch(new Request('http://shop.example/'));
+  const page = await plain.fetch(new Request('http://shop.example/'), () => true);
   expect(await page.text()).toContain('<title>plain</title>');
   await plain.close();
 });

@@ -30,7 +30,7 @@ test("the group's metrics have each service's samples under one header for each 
   const shop = await serve({ cart, locks, flags }, { path: '/api', ...quiet });
   await Promise.all([shop.cart.start('1'), shop.locks.holders(), shop.flags.flags()]);
   const fetchLines = async (path: string) =>
-    (await (await shop.fetch(createRequest(path))).text()).trim().split('\n');
+    (await (await shop.fetch(createRequest(path), () => true)).text()).trim().split('\n');
   const listSeries = (lines: string[]) =>
     lines.filter((line) => !line.startsWith('#')).map((line) => line.replace(/ \S+$/, ''));
   const lines = await fetchLines('/api/metrics');
@@ -65,14 +65,15 @@ test("the group's metrics need the token, and yield to a service with that key",
   ]);
   await shop.close();
   const named = await serve({ metrics: flags }, quiet);
-  expect((await named.fetch(createRequest('/metrics'))).status).toBe(404);
+  expect((await named.fetch(createRequest('/metrics'), () => true)).status).toBe(404);
   await named.close();
 });
 
 test.each(['/', '/api/'])('the group serves its routes under the path %s', async (path) => {
   const shop = await serve({ cart }, { path, ...quiet });
   await shop.cart.start('1');
-  const fetchStatus = async (route: string) => (await shop.fetch(createRequest(route))).status;
+  const fetchStatus = async (route: string) =>
+    (await shop.fetch(createRequest(route), () => true)).status;
   const statuses = await Promise.all([`${path}cart/1`, `${path}ready`].map(fetchStatus));
   await shop.close();
   expect(statuses).toEqual([200, 200]);

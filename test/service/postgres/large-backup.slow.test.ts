@@ -121,7 +121,8 @@ describeOnPostgres('a state that exceeds the heap', () => {
     async () => {
       const service = await serve(account, { postgres: server.getUrl(), log: () => {} });
       try {
-        const requestBackup = () => service.fetch(new Request('http://localhost/backup'));
+        const requestBackup = () =>
+          service.fetch(new Request('http://localhost/backup'), () => true);
         const stalled = await requestBackup();
         expect((await requestBackup()).status).toBe(503);
         await eventually(async () => expect((await requestBackup()).status).toBe(200));

@@ -44,7 +44,7 @@ describeOnPostgres('a machine with shards', () => {
   const postgres = usePostgres();
   const { start, query } = postgres;
   const getMetrics = async (service: any): Promise<string> =>
-    (await service.fetch(new Request('http://localhost/metrics'))).text();
+    (await service.fetch(new Request('http://localhost/metrics'), () => true)).text();
 
   async function startThree(source: object, options = {}) {
     const services = [];

@@ -171,7 +171,10 @@ describeOnNats('in a Raft cluster', () => {
       nodes.map((id) => open({ sender, notes }, { ...options, id })),
     );
     await groups[0].sender.start('s');
-    const status = await groups[0].sender.fetch(new Request('http://localhost/sender/status'));
+    const status = await groups[0].sender.fetch(
+      new Request('http://localhost/sender/status'),
+      () => true,
+    );
     const { leader } = ((await status.json()) as any).service;
     expect(nodes).toContain(leader);
     await expectExactCounts(groups[nodes.findIndex((id) => id !== leader)]);

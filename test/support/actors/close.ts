@@ -37,7 +37,10 @@ const activities: Record<string, (orders: Orders) => unknown> = {
   waitFor: (orders) => orders.waitFor('42', 'running').catch(({ message }) => print(message)),
   events: async (orders) => {
     const headers = { accept: 'text/event-stream' };
-    const { body } = await orders.fetch(new Request('http://shop.example/order/42', { headers }));
+    const { body } = await orders.fetch(
+      new Request('http://shop.example/order/42', { headers }),
+      () => true,
+    );
     for await (const _ of body ?? []);
     print('no more events');
   },

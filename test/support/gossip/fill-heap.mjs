@@ -54,6 +54,7 @@ try {
 async function readAll(name) {
   const response = await group.fetch(
     new Request(`http://localhost/${name}/all`, { method: 'POST' }),
+    () => true,
   );
   await response.arrayBuffer();
   return response.status;

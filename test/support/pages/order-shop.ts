@@ -16,7 +16,7 @@ app.get('/', (context) =>
 app.get('/page.js', (context) => {
   return context.body(readFileSync(SCRIPT, 'utf8'), 200, { 'content-type': 'text/javascript' });
 });
-app.all('/orders/*', (context) => orders.fetch(context.req.raw));
+app.all('/orders/*', (context) => orders.fetch(context.req.raw, () => true));
 
 listen({ fetch: app.fetch, hostname: '127.0.0.1', port: Number(PORT) }, ({ port }) => {
   process.stderr.write(`open at http://127.0.0.1:${port}/\n`);

@@ -10,6 +10,6 @@ export async function call(
 ): Promise<{ status: number; body: any }> {
   const headers: Record<string, string> = key === undefined ? {} : { 'idempotency-key': key };
   const init = { method, headers, ...(body && { body: JSON.stringify(body) }) };
-  const response = await service.fetch(new Request(`http://localhost${path}`, init));
+  const response = await service.fetch(new Request(`http://localhost${path}`, init), () => true);
   return { status: response.status, body: await response.json() };
 }

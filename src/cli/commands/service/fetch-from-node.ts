@@ -11,6 +11,7 @@ import { takeStart } from '../../../node/wire/quote.ts';
 
 const UNAVAILABLE = 503;
 const UNAUTHORIZED = 401;
+const FORBIDDEN = 403;
 /** The responses of a reverse proxy whose service is down. */
 const PROXY_FAILURES = new Set([502, 503, 504]);
 
@@ -80,6 +81,10 @@ async function fetchPage(page: keyof typeof expectedFields, { address }: Service
   if (status === UNAVAILABLE && 'text' in reply)
     throw createUnavailableError(
       escapeControlCharacters(`${origin} is unavailable. ${reply.text}`),
+    );
+  if (status === FORBIDDEN && 'text' in reply)
+    throw new UsageError(
+      escapeControlCharacters(`HTTP 403 from ${origin}${pathname}: ${reply.text}`),
     );
   if (PROXY_FAILURES.has(status))
     throw createUnavailableError(`${origin} is unavailable (HTTP ${status})`);

@@ -55,7 +55,7 @@ test('a request whose event is such an error is accepted, shown, and replayed wi
     expect(await accounts.send('a', events['an error']?.())).toMatchObject({ taken: true });
     expect((await accounts.history('a')).entries[0]?.events.at(-1)).toEqual(shown);
     const url = 'http://a.example/account/a/history?as=test';
-    const source = await (await accounts.fetch(new Request(url))).text();
+    const source = await (await accounts.fetch(new Request(url), () => true)).text();
     expect(source).toContain('actors.send("a", {amount:5,type:"pay"})');
   } finally {
     await accounts.close();

@@ -48,6 +48,7 @@ const start = (dataDir?: string, options: object = {}) => {
     const getHistory = async (id: string, query = ''): Promise<ActorHistory> => {
       const response = await orders.fetch(
         new Request(`http://a.example/order/${id}/history${query}`),
+        () => true,
       );
       return response.json() as Promise<ActorHistory>;
     };
@@ -198,7 +199,7 @@ test('with the history option 0, an erasure still removes deleted actors from a 
   const { orders } = await start(dataDir, { history: 0 });
   await orders.start('unrecorded');
   while (!(await orders.end('deleted')).isGone);
-  await orders.fetch(new Request('http://localhost/erase', { method: 'POST' }));
+  await orders.fetch(new Request('http://localhost/erase', { method: 'POST' }), () => true);
   await waitUntil(() => !readStoredHistory(dataDir).includes('deleted'));
   await orders.close();
   expect(readStoredHistory(dataDir)).toContain('living');

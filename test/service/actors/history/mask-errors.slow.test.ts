@@ -141,7 +141,7 @@ test.each(Object.keys(machines))(
       { dataDir, log: (text) => void (log += `${text}\n`), totalTimeoutMs: 60_000 },
     );
     const read = async (path: string) =>
-      (await orders.fetch(new Request(`http://a.example${path}`))).text();
+      (await orders.fetch(new Request(`http://a.example${path}`), () => true)).text();
     const responses = await Promise.all(
       cases.map(async ({ id }) => {
         await orders.start(id, id);

@@ -16,7 +16,7 @@ afterAll(() => rmSync(dataDir, { recursive: true }));
 async function start(machine: AnyStateMachine, options = {}) {
   const accounts = await serve(machine, { log: () => {}, ...options });
   const get = (query = '') =>
-    accounts.fetch(new Request(`http://a.example/account/a/history${query}`));
+    accounts.fetch(new Request(`http://a.example/account/a/history${query}`), () => true);
   const entries = async () => ((await (await get()).json()) as ActorHistory).entries;
   return { accounts, entries, copyAsTest: async () => (await get('?as=test')).text() };
 }

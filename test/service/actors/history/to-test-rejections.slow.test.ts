@@ -19,7 +19,10 @@ async function generateTest(reason: unknown, reader: Reader): Promise<string> {
   try {
     await calls.start('7', reader);
     await calls.waitFor('7', 'failed');
-    const response = await calls.fetch(new Request('http://a.example/call/7/history?as=test'));
+    const response = await calls.fetch(
+      new Request('http://a.example/call/7/history?as=test'),
+      () => true,
+    );
     expect(response.status).toBe(200);
     return await response.text();
   } finally {
@@ -105,7 +108,10 @@ test('a generated test expects a URL from the input unmasked, and its copy from 
   try {
     await orders.start('7', { url });
     await orders.waitFor('7', 'failed');
-    const response = await orders.fetch(new Request('http://a.example/order/7/history?as=test'));
+    const response = await orders.fetch(
+      new Request('http://a.example/order/7/history?as=test'),
+      () => true,
+    );
     expect(await response.text()).toMatch(
       /url\W+https:..shop:pw@\S+\s*"?failedUrl\W+https:..\(hidden\)@/,
     );

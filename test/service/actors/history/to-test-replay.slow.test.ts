@@ -19,7 +19,7 @@ async function generateTest({ machine, run, history = 100 }: Scenario): Promise<
     await orders.send('1', { type: 'pay', sentAt: Date.now() });
     await (run ? run(orders) : orders.waitFor('1', 'paid'));
     const url = 'http://a.example/order/1/history?as=test';
-    return await (await orders.fetch(new Request(url))).text();
+    return await (await orders.fetch(new Request(url), () => true)).text();
   } finally {
     await orders.close();
   }

@@ -26,7 +26,10 @@ test.each([
     await parcels.send('7', { type: 'note', text: 'no stairs' });
     await parcels.send('7', { type: 'send', at: new Date(1) });
     await parcels.waitFor('7', 'forgotten');
-    const response = await parcels.fetch(new Request('http://a.example/parcel/7/history?as=test'));
+    const response = await parcels.fetch(
+      new Request('http://a.example/parcel/7/history?as=test'),
+      () => true,
+    );
     const text = await response.text();
     await parcels.close();
     expect(response.headers.get('content-type')).toContain('text/plain');

@@ -27,7 +27,7 @@ import { eventually } from '../../../support/wait-until.ts';
 
 const PASSWORD = 'made-up-password';
 const MESSAGE = `Cannot reach https://shop:${PASSWORD}@pay.example/charge?order=1`;
-const MASKED = 'https://(hidden)@pay.example/charge?order=1';
+const MASKED = 'https://(hidden)@pay.example/charge?';
 /** The machine's own data. */
 const context = { feed: 'https://ann:own-data@feed.example/' };
 
@@ -108,13 +108,13 @@ const { folder, run } = createCliRunner();
 
 async function read(service: any, path: string, event?: object): Promise<string> {
   const init = event && { method: 'POST', body: JSON.stringify(event) };
-  return (await service.fetch(new Request(`http://localhost${path}`, init))).text();
+  return (await service.fetch(new Request(`http://localhost${path}`, init), () => true)).text();
 }
 
 /** Returns the output of `maelstate plan` for a version whose `migrate` throws. */
 async function plan(services: any): Promise<string> {
   const server = listen({
-    fetch: (request) => services.fetch(request),
+    fetch: (request) => services.fetch(request, () => true),
     hostname: '127.0.0.1',
     port: 0,
     overrideGlobalObjects: false,
@@ -185,6 +185,9 @@ function testOutputs(getStorage: () => object): void {
           text: expect.stringContaining(MASKED),
         });
       }
+      // A rejection keeps its query for the sender, so a backup can have it too.
+      for (const [name, text] of Object.entries(outputs))
+        expect([name, text.includes('order=1')]).toEqual([name, /replies|backup/.test(name)]);
       for (const id of ids) expect((await services.order.get(id)).context).toEqual(context);
     } finally {
       await services.close();

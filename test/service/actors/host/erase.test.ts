@@ -122,7 +122,7 @@ test("an erase request removes a deleted actor's data from every file", async ()
   await guests.end('ann@example.org');
   const headers = { [CLIENT_HEADER]: 'test', [NUMBER_HEADER]: '1' };
   const request = new Request('http://guests/erase', { method: 'POST', headers, body: '{}' });
-  expect(await (await guests.fetch(request)).json()).toEqual({ type: 'erase_ok' });
+  expect(await (await guests.fetch(request, () => true)).json()).toEqual({ type: 'erase_ok' });
   for (
     let attemptsLeft = 100;
     attemptsLeft > 0 && findFilesContaining('ann@').length > 0;

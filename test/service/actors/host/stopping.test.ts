@@ -10,7 +10,8 @@ test('DELETE with onlyIfActive stops an active actor, and retains a stopped one'
   const carts = await start(cart);
   await carts.start('1');
   const url = 'http://localhost/cart/1?onlyIfActive=true';
-  const stop = async () => (await carts.fetch(new Request(url, { method: 'DELETE' }))).status;
+  const stop = async () =>
+    (await carts.fetch(new Request(url, { method: 'DELETE' }), () => true)).status;
   expect([await stop(), await stop()]).toEqual([200, 412]);
   expect((await carts.get('1')).status).toBe('stopped');
 });

@@ -124,7 +124,10 @@ test('a rejected event is reported even if 1,000 older events are pending', asyn
     await waitUntil(async () => (await senders.undelivered({ status: 'refused' })).length > 0);
     const ask = async ({ type, ...fields }: { type: string }) => {
       const request = { method: 'POST', body: JSON.stringify(fields) };
-      const response = await senders.fetch(new Request(`http://127.0.0.1/${type}`, request));
+      const response = await senders.fetch(
+        new Request(`http://127.0.0.1/${type}`, request),
+        () => true,
+      );
       return (await response.json()) as object;
     };
     expect(await formatRejectedDeliveries({ ask })).toMatch(/^s1 +unknown to sender s2/m);

@@ -69,7 +69,9 @@ test('a receiver that has discarded a rejection reports an unknown outcome inste
   const receiver = await serve(notes, { log: () => {} });
   const post = async (body: object) => {
     const request = { method: 'POST', body: JSON.stringify(body) };
-    return (await receiver.fetch(new Request('http://127.0.0.1/receive', request))).json();
+    return (
+      await receiver.fetch(new Request('http://127.0.0.1/receive', request), () => true)
+    ).json();
   };
   const deliver = (number: number, type: string) =>
     post({

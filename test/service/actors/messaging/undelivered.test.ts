@@ -280,7 +280,10 @@ test('an infinite exchange between two actors is stopped with an error that name
     packed: pack({ type: 'ball', from: actorRef('player', 'ann') }),
   };
   const body = JSON.stringify({ ...ball, id: 'bob', hops: 9990 }); // close to the hop limit
-  await players.fetch(new Request('http://shop.example/receive', { method: 'POST', body }));
+  await players.fetch(
+    new Request('http://shop.example/receive', { method: 'POST', body }),
+    () => true,
+  );
   let undelivered: Awaited<ReturnType<typeof players.undelivered>> = [];
   while (undelivered[0]?.status !== 'refused') undelivered = await players.undelivered();
   expect(undelivered).toHaveLength(1);

@@ -163,7 +163,9 @@ export class SimulatedProcess implements Host {
   }
 
   #get(path: string): Promise<Response> {
-    return this.#world.scheduler.settle(this.service.fetch(new Request(`http://localhost${path}`)));
+    return this.#world.scheduler.settle(
+      this.service.fetch(new Request(`http://localhost${path}`), () => true),
+    );
   }
 
   #log(text: string, level: string): void {
