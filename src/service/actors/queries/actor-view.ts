@@ -6,7 +6,7 @@ import { getActorStatus, getStateTags } from '../state/states.ts';
 import { toDisplayJson, withDisplayLimit } from '../values/display.ts';
 import type { ActorDetails, ActorView } from '../api/follow-actor.ts';
 import type { PersistedActorSnapshot } from '../state/system-actor.ts';
-import { maskUserInfo } from '../masking/mask-text.ts';
+import { maskUrls } from '../masking/mask-text.ts';
 
 export { toDisplayJson };
 
@@ -26,9 +26,7 @@ export function toActorView(
   const { value } = snapshot;
   const status = getActorStatus(machine, { status: snapshot.status, value, waits });
   const view = buildView(snapshot, status, getStateTags(machine, value));
-  return status === 'waiting' && waits !== undefined
-    ? { ...view, waits: maskUserInfo(waits) }
-    : view;
+  return status === 'waiting' && waits !== undefined ? { ...view, waits: maskUrls(waits) } : view;
 }
 
 function buildView(
