@@ -59,16 +59,7 @@ function describeNextEvents([a, b]: NextEvents, isInOther: readonly boolean[]): 
   }
   if (a.at === b.at)
     return `${intro} Then ${describeJournalEvent(a)} in A, but ${describeJournalEvent(b)} in B.`;
-  const [[first, side], [second, otherSide]] =
-    a.at < b.at
-      ? ([
-          [a, 'A'],
-          [b, 'B'],
-        ] as const)
-      : ([
-          [b, 'B'],
-          [a, 'A'],
-        ] as const);
+  const [first, second, side, otherSide] = a.at < b.at ? [a, b, 'A', 'B'] : [b, a, 'B', 'A'];
   return `${intro} Then ${describeJournalEvent(first)} in ${side}, but not in ${otherSide}. The next event in ${otherSide} is at ${formatReportTime(second.at)}, when ${describeJournalEvent(second)}.`;
 }
 

@@ -32,7 +32,6 @@ export interface ServiceCall {
   service: EndpointId;
   request: Body;
   reply: Body;
-  requestedAt: Nanoseconds;
   servedAt: Nanoseconds;
   /** The client requests that were pending at the node when it sent this request. */
   pendingRequests: readonly ServedRequest[];
@@ -126,13 +125,7 @@ export class CallRecorder {
     // Older client requests have timed out.
     const cutoff = requestedAt - REPLY_TIMEOUT_MS * NANOSECONDS_PER_MS;
     const pendingRequests = clientRequests.filter(({ arrivedAt }) => arrivedAt >= cutoff);
-    const call: Omit<ServiceCall, 'reply' | 'servedAt'> = {
-      node,
-      service: dest,
-      request,
-      requestedAt,
-      pendingRequests,
-    };
+    const call = { node, service: dest, request, pendingRequests };
     if (!hasMsgId(request)) {
       if (isService(dest)) this.requestsWithoutMsgId.push(call);
       return;

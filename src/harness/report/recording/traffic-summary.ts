@@ -14,7 +14,6 @@ const MAX_FIELDS = 1000;
 export interface FieldUsage {
   type: string;
   field: string;
-  count: number;
   isAlwaysEmptyObject: boolean;
 }
 
@@ -71,10 +70,9 @@ export class TrafficSummary {
     let usage = this.fields.get(key);
     if (!usage) {
       if (this.fields.size >= MAX_FIELDS) return;
-      usage = { type, field, count: 0, isAlwaysEmptyObject: true };
+      usage = { type, field, isAlwaysEmptyObject: true };
       this.fields.set(key, usage);
     }
-    usage.count++;
     usage.isAlwaysEmptyObject &&= JSON.stringify(value) === '{}';
   }
 }
