@@ -37,6 +37,14 @@ test('a network error whose code looks like an SQLSTATE has an unknown outcome',
   expect(new DatabaseError({ code: 'EPIPE', message: 'write EPIPE' }, true)).toMatchObject(unknown);
 });
 
+test.each([
+  ['connect', true],
+  ['open', false],
+])('a file that is missing for %s is transient: %s', (syscall, isTransient) => {
+  const error = { code: 'ENOENT', syscall, message: `${syscall} ENOENT /run/timeout` };
+  expect(new DatabaseError(error)).toMatchObject({ isTransient });
+});
+
 test('a driver error without a message or a code is shown by its name', () => {
   expect(new DatabaseError(new RangeError(), false).message).toBe('PostgreSQL: RangeError');
 });
