@@ -11,7 +11,7 @@ export type ReplicatedActorsState = ActorsState<PersistedActor>;
 /** The committed state. If the back end is an `ActorSource`, it has only the actors that are held. */
 export interface HostedActorsState extends Omit<ReplicatedActorsState, 'actors' | 'keys'> {
   actors: Pick<ReplicatedActorsState['actors'], 'get'>;
-  keys: Pick<ReplicatedActorsState['keys'], 'get'>;
+  keys: Pick<ReplicatedActorsState['keys'], 'get' | 'size'>;
 }
 
 /**
@@ -22,6 +22,13 @@ export interface DeliveryUpdates {
   arrivals?: Arrival[];
   settled?: OutboxUpdate[];
 }
+
+/**
+ * Returns the version of an actor's next write. It is at least the time of the write, so a version
+ * that a watcher saw before a restore never stands for another state afterward.
+ */
+export const getNextVersion = (version: number, now: number): number =>
+  Math.max(version, Math.floor(now)) + 1;
 
 /** A write to one actor, as stored in the Raft log. If `actor` is absent, the actor is deleted. */
 export interface PersistedChange {

@@ -1,4 +1,5 @@
 import type { AnyStateMachine } from 'xstate';
+import { getNextVersion } from '../../state/stored-state.ts';
 import {
   deserializeActorState,
   hasRunningWork,
@@ -99,7 +100,7 @@ export function buildFailedActor(
   const snapshot = { sessionId, status: 'error', value, context, error };
   const { version, beganAt, machineVersion, chart, before = stored } = stored;
   return {
-    version: version + 1,
+    version: getNextVersion(version, now),
     beganAt,
     changedAt: now,
     chart,

@@ -10,7 +10,7 @@ import { hasRunningWork, type PersistedActor } from '../../state/persisted-actor
 import { keepsRestarts } from '../crash-loops/restart-records.ts';
 import type { HostEnvironment } from '../environment/host-environment.ts';
 import { copyData } from '../../values/copy-data.ts';
-import type { PersistedChange } from '../../state/stored-state.ts';
+import { getNextVersion, type PersistedChange } from '../../state/stored-state.ts';
 import { getRedactedNames } from '../../api/machine-module.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
@@ -29,7 +29,7 @@ export function buildPersistedChange(
 ): PersistedChange & { actor: PersistedActor } {
   const timestamp = system.stepTime ?? now();
   const baseVersion = Math.max(timestamp, state().lastGone ?? 0);
-  const version = (before?.version ?? baseVersion) + 1;
+  const version = getNextVersion(before?.version ?? baseVersion, now());
   const beganAt = before ? before.beganAt : baseVersion;
   const chart = state().charts?.current;
   const actor: PersistedActor = {
