@@ -10,7 +10,7 @@ const REPORTED_AFTER_DEDUPLICATION: ReadonlySet<RpcError['reason']> = new Set([
 ]);
 
 /** The requests with which a client changes a durable actor. */
-const ACTOR_COMMANDS = new Set(['send', 'start', 'retry', 'end']);
+export const ACTOR_COMMANDS: ReadonlySet<string> = new Set(['send', 'start', 'retry', 'end']);
 
 /**
  * Returns whether an earlier attempt could still arrive and be applied after its retry was rejected.

@@ -5,7 +5,7 @@
 let randomSuffix: string | undefined;
 let count = 0;
 
-/** Returns a globally unique ID for use as a client ID or an idempotency key. */
+/** Returns a globally unique ID. */
 export function uniqueId(): string {
   randomSuffix ??= Array.from(crypto.getRandomValues(new Uint32Array(4)), (number) =>
     number.toString(16).padStart(8, '0'),
@@ -14,3 +14,9 @@ export function uniqueId(): string {
   // faster.
   return `${(count++).toString(36)}${randomSuffix}`;
 }
+
+/** Starts a key that a client or a node generated for its own retries. No caller can send it again. */
+export const GENERATED_KEY_PREFIX = 'maelstate.';
+
+/** Returns an idempotency key for the retries of one call, which a service needs to retain only briefly. */
+export const generateKey = (): string => GENERATED_KEY_PREFIX + uniqueId();

@@ -102,28 +102,25 @@ test("the outcome is definite if the service rejects a retry by the request's ow
   await expect(client.acquire(lock)).rejects.toMatchObject({ code: 22, isDefinite: true });
 });
 
-test('the outcome stays unknown if the retry of an event finds no actor', async () => {
-  const { address } = await startNode([page(502), reply(409, 20)]);
-  const carts = await connect('cart', { address, totalTimeoutMs: 30_000 });
+test.each([
+  [12, { code: 0, cause: { code: 12 } }],
+  [14, { code: 0, cause: { code: 14 } }],
+  [20, { code: 0, cause: { code: 20 } }],
+  [22, { code: 0, cause: { code: 22 } }],
+  [21, { code: 21, isDefinite: true }],
+])('error %i for the retry of an event that can still arrive becomes %j', async (code, error) => {
+  const { address } = await startNode([page(502), reply(409, code)]);
+  const carts = await connect('cart', { address, timeoutMs: 30_000, totalTimeoutMs: 30_000 });
   const send = () => carts.send('42', { type: 'pay' });
-  await expect(send()).rejects.toMatchObject({ code: 20, isDefinite: false });
-  await expect(send()).rejects.toMatchObject({ code: 20, isDefinite: true });
+  await expect(send()).rejects.toMatchObject(error);
+  await expect(send()).rejects.toMatchObject({ code, isDefinite: true });
 });
 
-test.each([
-  [14, false],
-  [22, false],
-  [21, true],
-])(
-  'error %i for the retry of an event that can still arrive has isDefinite: %s',
-  async (code, isDefinite) => {
-    const { address } = await startNode([page(502), reply(409, code)]);
-    const carts = await connect('cart', { address, timeoutMs: 30_000, totalTimeoutMs: 30_000 });
-    const send = () => carts.send('42', { type: 'pay' });
-    await expect(send()).rejects.toMatchObject({ code, isDefinite });
-    await expect(send()).rejects.toMatchObject({ code, isDefinite: true });
-  },
-);
+test('a read keeps the error of its retry', async () => {
+  const { address } = await startNode([page(502), reply(403, 12)]);
+  const carts = await connect('cart', { address, timeoutMs: 30_000, totalTimeoutMs: 30_000 });
+  await expect(carts.get('42')).rejects.toMatchObject({ code: 12, isDefinite: true });
+});
 
 test('a write is repeated after a 502 only if the service deduplicates it', async () => {
   const options = { timeoutMs: 30_000, totalTimeoutMs: 30_000 };
