@@ -39,8 +39,6 @@ export interface ServiceStartOptions<
   stallTimeout?: number | undefined;
   /** With PostgreSQL, the memory for actors that no request is using, in MB. Defaults to 32. */
   cacheSize?: number | undefined;
-  /** With PostgreSQL, the retention period for idempotency keys, in hours. Defaults to 24. */
-  keyRetention?: number | undefined;
 }
 
 /** A service's relations to the other services of its application. */

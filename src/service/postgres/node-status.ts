@@ -4,7 +4,7 @@ import type { ActorProgram } from '../actors/backend/actor-storage.ts';
 import { gaugeMetric } from '../common/metric.ts';
 import type { Owner } from './owner/owner.ts';
 import type { Shard } from './shard.ts';
-import { ENGINE_VERSION } from './tables/header.ts';
+import { ENGINE_VERSION, STATE_VERSION } from './tables/header.ts';
 import type { Tables } from './tables/schema.ts';
 
 const sum = (numbers: readonly number[]) => numbers.reduce((total, number) => total + number, 0);
@@ -25,7 +25,7 @@ export function describeShards(
   // For its own shards, this process has newer numbers than the leases that it last read.
   const seq = sum(shards.map(({ owner, state }) => (owner ?? state).seq));
   const term = Math.max(...shards.map(({ owner, state }) => (owner?.state ?? state).token));
-  const { maxStateLength, store } = options.program.actorStorage;
+  const { maxStateLength } = options.program.actorStorage;
   const hasLimit = maxStateLength < Infinity;
   const stateLength = getStateLength(owners, hasLimit);
   const full = owners.find(({ isFull }) => isFull)?.fullMessage;
@@ -50,7 +50,7 @@ export function describeShards(
       .filter(Boolean)
       .toSorted(),
     ...(options.shardCount !== undefined && { shards: ownerIds.map((id) => id || null) }),
-    versions: { engine: ENGINE_VERSION, service: store.version },
+    versions: { engine: ENGINE_VERSION, service: STATE_VERSION },
   };
 }
 

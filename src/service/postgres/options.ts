@@ -7,8 +7,7 @@ import type { ServiceStartOptions } from '../lifecycle/start-options.ts';
 /** Returns an option's name as the user writes it. */
 export type OptionNamer = (option: keyof ServiceStartOptions | 'dataDir') => string;
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
+const DAY_MS = 24 * 3_600_000;
 const MB = 1_000_000;
 
 interface NumberSchema {
@@ -53,13 +52,6 @@ export const postgresOptions = {
     default: 32,
     description: 'memory for actors that no request is using',
   },
-  keyRetention: {
-    title: 'hours',
-    minimum: 0,
-    maximum: 1_000_000,
-    default: 24,
-    description: 'retention period for idempotency keys',
-  },
 } as const satisfies Partial<Record<keyof ServiceStartOptions, NumberSchema>>;
 
 export const POSTGRES_OPTION_NAMES = Object.keys(
@@ -73,7 +65,6 @@ export interface PostgresSettings {
   leaseMs: number;
   stallMs: number;
   cacheBytes: number;
-  keyRetentionMs: number;
 }
 
 /** @throws UsageError if an option is invalid */
@@ -97,7 +88,6 @@ export function resolvePostgresOptions(
     leaseMs: resolve('leaseTimeout'),
     stallMs: resolve('stallTimeout'),
     cacheBytes: resolve('cacheSize') * MB,
-    keyRetentionMs: resolve('keyRetention') * HOUR_MS,
   };
 }
 

@@ -20,6 +20,7 @@ const samples = {
   2: 'stored/2.log',
   3: 'stored/3.log',
   4: 'stored/4.log',
+  6: 'stored/6.log',
 } as const;
 
 const directory = mkdtempSync(join(tmpdir(), 'stored-'));
@@ -48,7 +49,7 @@ function start(
   return node;
 }
 
-test.each([1, 2, 3, 4] as const)(
+test.each([1, 2, 3, 4, 6] as const)(
   'actors stored by store version %i load and resume',
   async (version) => {
     const node = start(`whole-${version}`, version);
@@ -87,7 +88,8 @@ test.each([1, 2, 3, 4] as const)(
       .trim()
       .split('\n')
       .toSorted();
-    expect(notes).toEqual([expect.stringMatching(/^charge [-\da-f]{36}:1$/), 'thank ann']);
+    const charge = version < 6 ? /^charge [-\da-f]{36}:1$/ : /^charge [-\da-f]{36}:1-edbce5e7$/;
+    expect(notes).toEqual([expect.stringMatching(charge), 'thank ann']);
 
     // A reused idempotency key is deduplicated, and a new event reaches the child.
     const before = await request('boss');
@@ -96,6 +98,10 @@ test.each([1, 2, 3, 4] as const)(
       unknown
     >;
     expect(before).toMatchObject(view);
+    // Since version 6, the snapshot has this key in a map of its own.
+    const reused = version < 6 ? 'one' : 'maelstate.1';
+    await request('boss', 'fill', reused);
+    expect(await request('boss')).toMatchObject(view);
     expect(await request('boss', 'count', 'three')).toMatchObject({
       context: { clerk: { id: 'x:1' } },
     });
@@ -110,8 +116,8 @@ test.each([1, 2, 3, 4] as const)(
 );
 
 test('a log from a later store version is rejected with an error that names the version', async () => {
-  const futureEntry = { term: 1, versions: { engine: 2, service: 5 } };
+  const futureEntry = { term: 1, versions: { engine: 2, service: 7 } };
   const node = start('later', 1, { after: 12, entries: [futureEntry] });
   expect(await node.waitForExit()).toBeGreaterThan(0);
-  expect(node.stderr).toContain('The cluster uses version 5 of service "actors"');
+  expect(node.stderr).toContain('The cluster uses version 7 of service "actors"');
 }, 60_000);

@@ -59,8 +59,10 @@ export class ActorHostFixture {
   writeError: Error | undefined;
   /** Whether the current host's process is shutting down. A restart resets it. */
   isShuttingDown = false;
+  storeVersion = actorStore.service.version;
+  keyRetentionMs: number | undefined;
   host!: ActorHost;
-  #state = actorStore.service.initial as ReplicatedActorsState;
+  state = actorStore.service.initial as ReplicatedActorsState;
   #gracefulExits: string[] = [];
   #generation = 0;
   #clock = new SimulatedClock();
@@ -78,11 +80,7 @@ export class ActorHostFixture {
 
   /** The persisted actors, by ID. */
   get disk(): Map<string, PersistedActor> {
-    return new Map(this.#state.actors.entries());
-  }
-
-  get state(): ReplicatedActorsState {
-    return this.#state;
+    return new Map(this.state.actors.entries());
   }
 
   get now(): number {
@@ -130,12 +128,12 @@ export class ActorHostFixture {
     this.#hasLostOwnership = false;
     this.isShuttingDown = false;
     const own = serializeMachineVersion(this.machine, this.module);
-    const { charts } = this.#state;
+    const { charts } = this.state;
     // Like the back ends, which don't discard unused versions when the same code restarts.
     const isRegistered = charts && isCurrentMachineVersion(charts, own);
     for (const version of isRegistered ? [] : listVersionsToRegister(charts, own)) {
       const command = { type: 'run', token: 0, ...version };
-      this.#state = actorStore.service.apply(this.#state, command).state as ReplicatedActorsState;
+      this.state = actorStore.service.apply(this.state, command).state as ReplicatedActorsState;
     }
     const host = new ActorHost({
       name: this.machine.id,
@@ -151,7 +149,7 @@ export class ActorHostFixture {
         list: () => this.#gracefulExits,
         store: async (ids) => (this.#gracefulExits = ids),
       },
-      state: () => this.#state,
+      state: () => this.state,
       keep: async (change, untaken, deliveries) => {
         await this.#writeGate;
         if (this.writeError) throw this.writeError;
@@ -180,9 +178,12 @@ export class ActorHostFixture {
       token: 0,
       changes: change ? [change] : [],
       untaken: untaken ? [untaken] : [],
+      keyRetentionMs: this.keyRetentionMs,
       ...deliveries,
     };
-    this.#state = actorStore.service.apply(this.#state, command).state as ReplicatedActorsState;
+    const moment = { now: this.now, version: this.storeVersion };
+    this.state = actorStore.service.apply(this.state, command, moment)
+      .state as ReplicatedActorsState;
     if (!change) return;
     this.changes.push(change);
     if (!this.#crashesAfterNextWrite) return;
@@ -192,17 +193,17 @@ export class ActorHostFixture {
 
   /** Returns the client's view of a persisted actor. */
   view(id: string): ActorView {
-    return toStoredActorView(this.machine, this.#state.actors.get(id) as PersistedActor);
+    return toStoredActorView(this.machine, this.state.actors.get(id) as PersistedActor);
   }
 
   /** Returns the deserialized snapshot of a persisted actor. */
   snapshot(id: string): PersistedActorSnapshot {
-    return deserializeActorState(this.machine, (this.#state.actors.get(id) as PersistedActor).text)
+    return deserializeActorState(this.machine, (this.state.actors.get(id) as PersistedActor).text)
       .snapshot;
   }
 
   details(id: string): ActorDetails {
-    return toActorDetails(this.machine, this.#state.actors.get(id) as PersistedActor);
+    return toActorDetails(this.machine, this.state.actors.get(id) as PersistedActor);
   }
 
   /** Writes an actor directly to the store, for example in the format of an earlier release. */

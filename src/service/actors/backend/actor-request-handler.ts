@@ -2,7 +2,8 @@ import type { Log } from '../../../node/api/log.ts';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
 import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import { rulesOutEarlierAttempts } from '../../common/retry-outcome.ts';
+import { generateKey } from '../../common/unique-id.ts';
+import { ACTOR_COMMANDS, rulesOutEarlierAttempts } from '../../common/retry-outcome.ts';
 import { ActorReader, type ActorStore } from './actor-reader.ts';
 import {
   type ActorRequestBody,
@@ -171,6 +172,7 @@ export class ActorRequestHandler {
   async handle(source: string, body: Body): Promise<Body> {
     const request = body as ActorRequestBody;
     const { name, machine, module } = this.#settings;
+    const isRetry = body['repeated_after_ms'] !== undefined;
     this.#activeRequestCount++;
     try {
       if (this.#activeRequestCount > MAX_CONCURRENT_REQUESTS) {
@@ -178,6 +180,10 @@ export class ActorRequestHandler {
         throw new RpcError('temporarily-unavailable', text);
       }
       validateActorRequest(name, machine, request);
+      if (isRetry && ACTOR_COMMANDS.has(body.type) && body['key'] === undefined) {
+        const text = `The outcome of an earlier attempt is unknown, and the request has no "key" that would identify it`;
+        throw new RpcError('timeout', text);
+      }
       let payload: object;
       if (request.type === 'events') {
         payload = buildSampleRequests(machine, module.samples);
@@ -196,7 +202,6 @@ export class ActorRequestHandler {
       const reply = { type: 'error', code: error.code, text: maskUserInfo(error.message) };
       // Forwarded attempts can overtake each other. An in-process client would otherwise assume
       // that the owner has already seen its earlier attempt.
-      const isRetry = body['repeated_after_ms'] !== undefined;
       return isRetry && this.#hasForwardedCommand ? { ...reply, mayReorder: true } : reply;
     } finally {
       this.#activeRequestCount--;
@@ -244,7 +249,9 @@ export class ActorRequestHandler {
     const backend = this.#backend;
     const isCommand = isOwnerRequest(request);
     if (request.type === 'drop' && this.#reader && !this.#session) await this.#findLiveOwner();
-    const deadline = backend.now() + REQUEST_TIMEOUT_MS;
+    const startedAt = backend.now();
+    const deadline = startedAt + REQUEST_TIMEOUT_MS;
+    const clientAgeMs = isCommand ? request.repeated_after_ms : undefined;
     /** Set once an attempt has timed out. That attempt may have been applied, even if later ones fail. */
     let timeoutError: unknown;
     const attemptIds: string[] = [];
@@ -258,7 +265,6 @@ export class ActorRequestHandler {
       } catch (error) {
         const isTimeout = isRpcError(error, 'timeout');
         if (isTimeout) timeoutError = error;
-        if (isTimeout && isCommand) request.repeated_after_ms ??= FORWARD_TIMEOUT_MS;
         // Decide this after the attempt, because `#forward` adds an idempotency key to the request.
         const canRetry = isTimeout
           ? isSafeToRepeat(request)
@@ -268,6 +274,8 @@ export class ActorRequestHandler {
           throw timeoutError ?? error;
       }
       await waitBeforeRetry();
+      if (isCommand && (timeoutError || clientAgeMs !== undefined))
+        request.repeated_after_ms = (clientAgeMs ?? 0) + Math.ceil(backend.now() - startedAt);
     }
   }
 
@@ -288,7 +296,7 @@ export class ActorRequestHandler {
       return backend.forward(node, request as Body, REQUEST_TIMEOUT_MS, source);
     }
     // An idempotency key makes a retry safe if the response is lost.
-    request.key ??= crypto.randomUUID();
+    request.key ??= generateKey();
     const id = crypto.randomUUID();
     const passedOn = { token, id, ...(attemptIds.length > 0 && { replaces: [...attemptIds] }) };
     attemptIds.push(id);

@@ -18,6 +18,8 @@ export interface ActorStorage {
   remotes: string[];
   /** Size limit of the state, in characters of JSON. It can be `Infinity`. */
   maxStateLength: number;
+  /** How long an idempotency key that a caller chose must last. */
+  keyRetentionMs: number;
   history: HistoryLimits;
   /** The argument of the store's `run` command, which registers this version of the machine. */
   machineVersion: { chart: string; renamed: string };

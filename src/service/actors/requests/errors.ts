@@ -6,6 +6,8 @@ import type { ActorCommand } from './actor-requests.ts';
 import { getRejectionMessage } from '../masking/describe-error.ts';
 import type { MachineModule } from '../api/machine-module.ts';
 import { decodePayload } from '../values/serialization.ts';
+import { isGeneratedKey, KEYS_PER_GENERATION } from '../store/idempotency-keys.ts';
+import type { HostedActorsState } from '../state/stored-state.ts';
 import type { PersistedActor } from '../state/persisted-actor.ts';
 import { stringifyStateValue } from '../state/states.ts';
 
@@ -13,6 +15,9 @@ import { stringifyStateValue } from '../state/states.ts';
 export const createNotOwnerError = (
   reason = 'This node does not currently own the actors. Retry the request.',
 ) => new RpcError('temporarily-unavailable', reason);
+
+/** The outcome of a request is unknown, although nothing is wrong with the storage. */
+export class EvictedKeyError extends RpcError {}
 
 /** Creates the error for an actor that was never created or was deleted. */
 export const createActorNotFoundError = (id: string) =>
@@ -104,23 +109,28 @@ export function assertWithinStateLimit(
 }
 
 /**
- * Checks a request with an idempotency key while the state is at its size limit. The stored key
- * repeats the actor ID, and a retried event stores its key even if no transition handles it.
+ * Checks a request that can store its idempotency key while the state is at its size limit. The stored
+ * key repeats the actor ID, and a retry stores its key even if it has no effect.
  *
- * @throws RpcError if the key would be stored without an actor, or is longer than `MAX_GROWTH_WHEN_FULL`.
+ * @throws RpcError if the key would be stored without an actor, is longer than `MAX_GROWTH_WHEN_FULL`,
+ *   or would join a generation that is full but too young to be replaced.
  */
 export function assertKeyWithinStateLimit(
-  { type, id, repeated_after_ms }: ActorCommand,
-  actor: PersistedActor | undefined,
+  { id, repeated_after_ms }: ActorCommand,
+  { actors, keys }: HostedActorsState,
   storedKey: string,
 ): void {
-  if (!actor && type === 'send' && repeated_after_ms !== undefined)
+  if (!actors.get(id)) {
+    if (repeated_after_ms === undefined) return;
     throw createStateLimitError(`Cannot create actor "${clip(id)}"`);
-  if (actor && (type === 'send' || type === 'retry') && storedKey.length > MAX_GROWTH_WHEN_FULL) {
+  }
+  if (storedKey.length > MAX_GROWTH_WHEN_FULL) {
     throw createStateLimitError(
       `Cannot store an idempotency key and actor ID of more than ${MAX_GROWTH_WHEN_FULL} characters`,
     );
   }
+  if (keys.size > KEYS_PER_GENERATION && !isGeneratedKey(storedKey))
+    throw createStateLimitError('Cannot retain another idempotency key for --key-retention');
 }
 
 const createStateLimitError = (problem: string) =>

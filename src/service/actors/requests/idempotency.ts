@@ -3,10 +3,13 @@ import { RpcError } from '../../../node/api/rpc-error.ts';
 import { toCanonicalJson } from '../../../node/wire/json/canonical-json.ts';
 import type { ActorCommand } from './actor-requests.ts';
 import type { PayloadFields } from '../values/serialization.ts';
-import type { ActorsState } from '../store/actors.ts';
+import type { HostedActorsState } from '../state/stored-state.ts';
 import {
   encodeStoredKey,
   encodeUnhandledDigest,
+  GENERATIONS,
+  isGeneratedKey,
+  type KeyDigest,
   NEVER_EXPIRES,
   parseKeyDigest,
   parseStoredKey,
@@ -17,7 +20,7 @@ const MAX_IN_FLIGHT_MS = 60_000;
 
 /**
  * Records a request that has an idempotency key. It is committed atomically with the request's
- * effect, or alone if no transition handled a retried event.
+ * effect, or alone if a retry had no effect.
  */
 export interface IdempotencyRecord {
   /** The actor ID and the client's idempotency key. See `encodeStoredKey`. */
@@ -38,11 +41,16 @@ export function createIdempotencyRecord(command: ActorCommand): IdempotencyRecor
   return { key: encodeStoredKey(id, key), asked };
 }
 
+/** Returns whether a command stores its key even if it has no effect. See `markAsUnhandled`. */
+export const mayArriveAgain = (command: { type: string; repeated_after_ms?: number }): boolean =>
+  (command.type === 'send' || command.type === 'start') && command.repeated_after_ms !== undefined;
+
 /**
- * Marks an idempotency record as belonging to a retried event that no transition handled.
+ * Marks an idempotency record as belonging to a retried event that no transition handled, or to a
+ * retried `start` that found its actor.
  *
- * The client was told that the event had no effect, so a delayed earlier attempt must not be
- * applied. The record expires after one minute, and after that the same event is processed again.
+ * The client was told that the request had no effect, so a delayed earlier attempt must not be
+ * applied. If the caller chose the key, it can send the request again, so the record expires after one minute.
  */
 export const markAsUnhandled = (
   { key, asked }: IdempotencyRecord,
@@ -67,6 +75,15 @@ function hasKeys(immutable: object): boolean {
   return keyCounts.get(immutable) !== 0;
 }
 
+function findRecord(key: string, state: HostedActorsState): KeyDigest | undefined {
+  for (const name of GENERATIONS) {
+    const digest = state[name]?.get(key);
+    if (digest !== undefined) return digest;
+  }
+  const erased = state.erasure?.keys;
+  return erased && hasKeys(erased) && Object.hasOwn(erased, key) ? erased[key] : undefined;
+}
+
 /**
  * Looks up the result of an earlier request with the same idempotency key. Returns whether that
  * request took effect (`taken`) and, if recorded, the creation time of its actor (`beganAt`).
@@ -76,27 +93,21 @@ function hasKeys(immutable: object): boolean {
  */
 export function findPreviousResult(
   record: IdempotencyRecord | undefined,
-  {
-    keys,
-    earlierKeys,
-    erasure,
-  }: Pick<ActorsState, 'earlierKeys' | 'erasure'> & { keys: Pick<ActorsState['keys'], 'get'> },
+  state: HostedActorsState,
   now: () => number,
 ): { taken: boolean; beganAt?: number; isProvisional?: true } | undefined {
   if (!record) return undefined;
   const { key: storedKey } = record;
-  const deletedActorDigest =
-    erasure && hasKeys(erasure.keys) && Object.hasOwn(erasure.keys, storedKey)
-      ? erasure.keys[storedKey]
-      : undefined;
-  const storedDigest = keys.get(storedKey) ?? earlierKeys.get(storedKey) ?? deletedActorDigest;
+  const storedDigest = findRecord(storedKey, state);
   if (storedDigest === undefined) return undefined;
   if (storedDigest === true) return { taken: true };
   const { digest, expiresAt, beganAt } = parseKeyDigest(storedDigest);
   const isSameRequest = digest === record.asked;
   const taken = expiresAt === undefined;
-  if (!taken && expiresAt !== NEVER_EXPIRES)
-    return isSameRequest && now() < expiresAt ? { taken, isProvisional: true } : undefined;
+  if (!taken && expiresAt !== NEVER_EXPIRES) {
+    const isInForce = isSameRequest && (now() < expiresAt || isGeneratedKey(storedKey));
+    return isInForce ? { taken, isProvisional: true } : undefined;
+  }
   if (isSameRequest) return { taken, ...(beganAt !== undefined && { beganAt }) };
   const [id, key] = parseStoredKey(storedKey);
   const text = `Idempotency key "${key}" was already used for a different request to actor "${id}". Use a unique key for each request.`;

@@ -1,3 +1,6 @@
+import type { VersionedMap } from '../../../replication/collections/versioned-map.ts';
+import { GENERATED_KEY_PREFIX } from '../../common/unique-id.ts';
+
 /*
  * The stored form of an idempotency record. Its key is `[actorId, clientKey]` as JSON, which is
  * unambiguous even though both strings can contain any character. Its value has one of four forms:
@@ -6,7 +9,7 @@
  * | -------------------- | ------------------- | --------------------------------------------- |
  * | `true`               | 1                   | A request took effect                         |
  * | `DIGEST`             | 2                   | The request with this digest took effect      |
- * | `!EXPIRES_AT DIGEST` | 3                   | No transition handled this retried event      |
+ * | `!EXPIRES_AT DIGEST` | 3                   | This retried event or `start` had no effect   |
  * | `DIGEST BEGAN_AT`    | 4                   | Like `DIGEST`, plus the actor's creation time |
  *
  * If an event wasn't taken but its step had effects, `EXPIRES_AT` is `NEVER_EXPIRES`, and `BEGAN_AT`
@@ -27,11 +30,41 @@ export interface ParsedDigest {
   beganAt?: number;
 }
 
+/** The idempotency records in the store. Each pair of maps is two generations, and drops the earlier one whole. */
+export interface KeysState {
+  /** The keys that callers chose, and all keys from before store version 6. */
+  keys: VersionedMap<string, KeyDigest>;
+  earlierKeys: VersionedMap<string, KeyDigest>;
+  /** Since version 6: the time at which `keys` began. */
+  keysSince?: number;
+  /** Since version 6: the keys that start with `GENERATED_KEY_PREFIX`. */
+  generatedKeys?: VersionedMap<string, KeyDigest>;
+  earlierGeneratedKeys?: VersionedMap<string, KeyDigest>;
+  /** The time at which `generatedKeys` began, unless it is the first generation. */
+  generatedSince?: number;
+  /** No generated key that was stored after this time has been dropped. */
+  evictedUntil?: number;
+}
+
+/** If a key is in several of these maps, the first has its newest record. */
+export const GENERATIONS = [
+  'generatedKeys',
+  'earlierGeneratedKeys',
+  'keys',
+  'earlierKeys',
+] as const;
+
 /**
- * Number of idempotency keys per generation. Two generations are retained, so the store remembers
- * the last 50,000 to 100,000 keys. That is sized to outlast client retries.
+ * The size at which a generation of keys is full, so the store remembers at least this many
+ * generated keys. That is sized to outlast client retries.
  */
 export const KEYS_PER_GENERATION = 50_000;
+
+/** Only a stored key whose second element has the prefix contains this, because JSON escapes quotes. */
+const GENERATED_KEY_MARK = `,"${GENERATED_KEY_PREFIX}`;
+
+export const isGeneratedKey = (storedKey: string): boolean =>
+  storedKey.includes(GENERATED_KEY_MARK);
 
 export const NEVER_EXPIRES = Number.MAX_SAFE_INTEGER;
 

@@ -9,7 +9,7 @@ import type { Backup } from '../../backup/backup.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import type { Query } from '../connection/database.ts';
 import { readUnsharded } from '../shards/merge-shards.ts';
-import { decodeState, ENGINE_VERSION } from '../tables/header.ts';
+import { decodeState, ENGINE_VERSION, STATE_VERSION } from '../tables/header.ts';
 import type { Tables } from '../tables/schema.ts';
 
 /** How long a backup waits for its reader to take a page. The server would end the transaction after 30 seconds. */
@@ -93,7 +93,7 @@ async function readSnapshot(tables: Tables, query: Query, program: ActorProgram)
   const storage = program.actorStorage;
   const { header, entries } = await readUnsharded(tables, query);
   const { state, notes } = decodeState(storage, header, entries);
-  const versions = { engine: ENGINE_VERSION, service: storage.store.version };
+  const versions = { engine: ENGINE_VERSION, service: STATE_VERSION };
   // PostgreSQL has no log, so the log position is a placeholder.
   const applied = { index: 1, term: 1, state, versions };
   const snapshot = JSON.parse(JSON.stringify(createBackup(applied, storage.store)));

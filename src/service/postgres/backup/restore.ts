@@ -61,7 +61,7 @@ function importFile(file: string, tables: Tables, options: RestoreOptions, signa
   const importContents = (contents: BackupContents, pages?: BackupPages) => {
     if (contents.missing !== undefined) log(contents.missing, 'warning');
     const state = decodeBackup(contents, options);
-    const header = encodeHeader(storage.store.version, state, { keysSwapped: false });
+    const header = encodeHeader(state, { keysSwapped: false });
     return writeState(tables, shardCount, header, listRowBatches(storage, state, pages), signal);
   };
   return withBackupFile(file, program.name, importContents).catch((error: Error) => {
@@ -77,7 +77,7 @@ function decodeBackup(contents: BackupContents, { definition, program }: Restore
   const { applied } = JSON.parse(JSON.stringify(snapshot)); // `store.restore` takes plain JSON.
   if (applied.versions.service > store.version)
     throw new UsageError('A newer release wrote it. Upgrade maelstate.');
-  return store.restore(applied.state, applied.shape) as StoreState;
+  return store.restore(applied.state, applied) as StoreState;
 }
 
 /** Reads the rows of a machine and of its shards. */

@@ -85,10 +85,7 @@ async function divide(
     const [map, id] = parseData(row);
     return listTargetShards(map, id, count).map((index) => ({ key: row.key, index }));
   });
-  const shardHeader = encodeHeader(storage.store.version, state, {
-    ...notes,
-    migratedTo: undefined,
-  });
+  const shardHeader = encodeHeader(state, { ...notes, migratedTo: undefined });
   const machineHeader: Header = { version: SHARDED_VERSION, shards: count, charts: state.charts };
   const prefix = getShardPrefix(machine);
 

@@ -2,6 +2,7 @@ import { isRpcError, RpcError } from '../../../../node/api/rpc-error.ts';
 import { getErrorMessage } from '../../masking/describe-error.ts';
 import type { DeliveryUpdates, PersistedChange } from '../../state/stored-state.ts';
 import type { PersistedActor } from '../../state/persisted-actor.ts';
+import { EvictedKeyError } from '../../requests/errors.ts';
 import type { IdempotencyRecord } from '../../requests/idempotency.ts';
 
 /** The database rejected the rows of a write, for example because of a constraint. A retry would fail too. */
@@ -24,7 +25,7 @@ export type AtomicWrite = (
 interface StepWrite {
   /** Absent if the actor didn't change. */
   change?: PersistedChange | undefined;
-  /** The idempotency record of an event that no transition handled. */
+  /** The idempotency record of a retry that had no effect. */
   unhandled?: IdempotencyRecord | undefined;
   deliveries?: DeliveryUpdates | undefined;
 }
@@ -42,7 +43,8 @@ export interface ActorWriter {
 
 /** Returns whether a write failed for a reason that is unrelated to the actor and its step. */
 export const isStorageFailure = (error: unknown): error is RpcError =>
-  isRpcError(error, 'temporarily-unavailable') || (isRpcError(error) && !error.isDefinite);
+  isRpcError(error, 'temporarily-unavailable') ||
+  (isRpcError(error) && !error.isDefinite && !(error instanceof EvictedKeyError));
 
 /** Keeps an unrecognized error from being taken for an error in the machine, which is definite. */
 function rethrowWithOutcome(error: unknown): never {

@@ -25,6 +25,8 @@ export interface ActorSource {
   unpin(id: string): void;
   /** Runs a command that has this idempotency record. If the key turns out to be stored, loads it and runs the command again. */
   deduplicate<T>(key: string, run: () => Promise<T>): Promise<T>;
+  /** Returns whether a key that was stored since this time may have expired. */
+  mayHaveExpiredKeys(since: number): Promise<boolean>;
 }
 
 /** The IDs of the latest hosts that stopped gracefully. Their `Restart` records are not crashes. */

@@ -26,6 +26,7 @@ import {
   type IdempotencyRecord,
   markAsIncidental,
   markAsUnhandled,
+  mayArriveAgain,
 } from '../../requests/idempotency.ts';
 import type { Inbox, InboxRouter } from './inbox.ts';
 import { buildPersistedChange, getDeletionTime } from './persisted-change.ts';
@@ -251,9 +252,8 @@ export class SystemCache {
   ): Promise<AnyMachineSnapshot> {
     const { state, isFull, writer, now, logActor } = this.#environment;
     const before = state().actors.get(id);
-    const mayArriveAgain = command?.type === 'send' && command.repeated_after_ms !== undefined;
     const unhandled =
-      mayArriveAgain && !wasApplied && receipt
+      command && receipt && !wasApplied && mayArriveAgain(command)
         ? markAsUnhandled(receipt as IdempotencyRecord, now())
         : undefined;
     const isNewFailure = before?.status !== 'error' || command?.type === 'retry';

@@ -8,7 +8,7 @@ import {
   registerSharedVersion,
 } from '../../tables/shared-header.ts';
 import { eraseKeys } from '../../tables/erasure-queue.ts';
-import { expireKeys, importKeys } from '../../tables/key-table.ts';
+import { expireKeys, importKeys, measureKeys } from '../../tables/key-table.ts';
 import { addWakeups, getWakeTime } from '../../tables/wakeup-table.ts';
 import { createBatchReader } from '../state/batch-reader.ts';
 import type { OwnerAccess } from './owner-access.ts';
@@ -23,6 +23,9 @@ const CHECK_INTERVAL_MS = 250;
 
 /** How often the idempotency keys that are older than their retention period are deleted. */
 const KEY_EXPIRY_INTERVAL_MS = 10_000;
+
+/** How often the idempotency keys are measured, which takes a scan, if the state has a size limit. */
+const KEY_MEASURE_INTERVAL_MS = 600_000;
 
 /** The delay before a failed task is retried. */
 const RETRY_MS = 1000;
@@ -77,6 +80,7 @@ export class Maintenance {
       void this.#repeat('compare the size of the shards', CHECK_INTERVAL_MS, () =>
         this.#shareLength(),
       );
+    void this.#repeat('measure the keys', KEY_MEASURE_INTERVAL_MS, () => this.#measureKeys());
     // All shards share the table of keys, so only the first shard deletes from it.
     if (getShardPosition(tables).index === 0)
       void this.#repeat('delete expired keys', KEY_EXPIRY_INTERVAL_MS, () => this.#expireKeys());
@@ -209,10 +213,19 @@ export class Maintenance {
     const passAt = Math.max(...passes.map(({ at }) => at));
     const isFinal = passes.some((pass) => pass.isFinal);
     await this.#drain(eraseKeys(options.tables, passAt, isFinal));
+    await this.#measureKeys();
+  }
+
+  async #measureKeys(): Promise<void> {
+    const owner = this.#owner;
+    const { tables, storage } = owner.options;
+    const since = owner.now() - storage.keyRetentionMs;
+    const keyLength = storage.maxStateLength < Infinity ? await measureKeys(tables, since) : 0;
+    if (keyLength !== owner.owned.keyLength) await owner.submit({ keyLength });
   }
 
   #expireKeys(): Promise<void> {
-    const { tables, keyRetentionMs } = this.#owner.options;
-    return this.#drain(expireKeys(tables, this.#owner.now() - keyRetentionMs));
+    const { tables, storage } = this.#owner.options;
+    return this.#drain(expireKeys(tables, this.#owner.now() - storage.keyRetentionMs));
   }
 }

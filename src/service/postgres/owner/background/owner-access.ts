@@ -8,7 +8,7 @@ import type { OwnedState } from '../state/owned-state.ts';
 
 /** The parts of `Owner` that its background tasks use. `Owner` documents the members. */
 export interface OwnerAccess {
-  readonly options: { tables: Tables; storage: ActorStorage; keyRetentionMs: number; log: Log };
+  readonly options: { tables: Tables; storage: ActorStorage; log: Log };
   readonly owned: OwnedState;
   readonly state: HostedActorsState;
   readonly counts: ActorCounts;

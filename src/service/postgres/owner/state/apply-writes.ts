@@ -4,10 +4,19 @@ import { recordOrWarn } from '../../../actors/history/history-entry.ts';
 import type { IdempotencyRecord } from '../../../actors/requests/idempotency.ts';
 import { toRowKey } from '../../../actors/state/row-key.ts';
 import type { Charts } from '../../../actors/store/charts.ts';
-import { getKeyActorId, KEYS_PER_GENERATION } from '../../../actors/store/idempotency-keys.ts';
+import {
+  getKeyActorId,
+  isGeneratedKey,
+  KEYS_PER_GENERATION,
+} from '../../../actors/store/idempotency-keys.ts';
 import type { DeliveryUpdates, PersistedChange } from '../../../actors/state/stored-state.ts';
 import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../../actors/state/persisted-actor.ts';
-import { encodeHeader, getHeaderMembers, type HeaderNotes } from '../../tables/header.ts';
+import {
+  encodeHeader,
+  getHeaderMembers,
+  type HeaderNotes,
+  STATE_VERSION,
+} from '../../tables/header.ts';
 import {
   ERASED_KEYS,
   getDataPrefix,
@@ -28,13 +37,15 @@ import { measureEntry, type OwnedState } from './owned-state.ts';
 /** One caller's part of a commit. */
 export interface Write extends DeliveryUpdates {
   changes?: PersistedChange[];
-  /** The idempotency keys of retried events that no transition handled. */
+  /** The idempotency keys of retries that had no effect. */
   untaken?: IdempotencyRecord[];
   /** A command of the actor store other than `keep`, which stores the preceding members. */
   command?: { type: string };
   /** Replaces the registered machine versions. */
   charts?: Charts;
   notes?: Partial<HeaderNotes>;
+  /** Replaces `OwnedState.keyLength`. */
+  keyLength?: number;
   /** Corrects an actor's row in the `wakeups` table. */
   wakeup?: { id: string; time: number | undefined };
 }
@@ -73,9 +84,9 @@ export function applyWrites(
   addMissingActors(draft, environment, writes);
   // This comes before the next steps, because it can drop a generation of keys and change the notes.
   if (keys.size > 0) addKeys(draft, environment, keys);
-  addUnhandledLength(draft, writes);
+  addKeyLength(draft, writes);
   addResidentEntries(draft, before);
-  addHeader(draft, environment, before);
+  addHeader(draft, before);
   return draft;
 }
 
@@ -89,7 +100,7 @@ function applyCommands(
   writes: readonly Write[],
   now: number,
 ): { state: StoreState; keys: StoreState['keys'] } {
-  const moment = { now, version: store.version };
+  const moment = { now, version: STATE_VERSION };
   const { actors: noActors, keys: noKeys } = before;
   let state = before;
   const apply = (command: { type: string }, actors: StoreState['actors']) => {
@@ -222,15 +233,16 @@ function addKeys(
   });
 }
 
-/** Counts the keys of unhandled events toward the state's size, because they may have no actor that accounts for them. */
-function addUnhandledLength({ changes, next }: Draft, writes: readonly Write[]): void {
-  const { unhandledLength: previous = 0 } = next;
-  const removesKeys =
-    changes.droppedKeys || writes.some(({ command }) => command?.type === 'forget');
-  next.unhandledLength = removesKeys ? 0 : previous;
-  for (const { untaken = [] } of writes)
-    for (const { key } of untaken) next.unhandledLength += key.length;
-  next.length += next.unhandledLength - previous;
+/** Counts the new keys that `measureKeys` would count toward the state's size. */
+function addKeyLength({ next }: Draft, writes: readonly Write[]): void {
+  const previous = next.keyLength;
+  for (const { changes = [], untaken = [], keyLength } of writes) {
+    next.keyLength = keyLength ?? next.keyLength;
+    for (const { key, asked } of untaken) next.keyLength += measureEntry(key, asked);
+    for (const { key, asked } of changes)
+      if (key !== undefined && !isGeneratedKey(key)) next.keyLength += measureEntry(key, asked);
+  }
+  next.length += next.keyLength - previous;
 }
 
 /** Adds the changed entries of the resident maps, and counts them toward the state's size. */
@@ -247,17 +259,13 @@ function addResidentEntries({ changes, next }: Draft, before: OwnedState): void 
 }
 
 /** Adds the header if it has changed. An erasure also deletes the keys in `ERASED_KEYS`. */
-function addHeader(
-  { changes, next }: Draft,
-  { storage }: WriteEnvironment,
-  before: OwnedState,
-): void {
+function addHeader({ changes, next }: Draft, before: OwnedState): void {
   const state = next.store;
   const haveMembersChanged = Object.entries(getHeaderMembers(state)).some(
     ([name, value]) => value !== Reflect.get(before.store, name),
   );
   if (haveMembersChanged || next.notes !== before.notes) {
-    changes.header = encodeHeader(storage.store.version, state, next.notes);
+    changes.header = encodeHeader(state, next.notes);
     changes.token = state.token;
   }
   if (state.erasure?.keys !== before.store.erasure?.keys)

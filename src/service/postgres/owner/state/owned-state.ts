@@ -23,10 +23,10 @@ export interface OwnedState {
   notes: HeaderNotes;
   /** The number of keys in the current generation. */
   keyCount: number;
-  /** Approximate length of the resident maps as JSON, in characters, plus `unhandledLength`. */
+  /** Approximate length of the resident maps as JSON, in characters, plus `keyLength`. */
   length: number;
-  /** The length of the keys of unhandled events that this owner stored since keys were last removed. */
-  unhandledLength?: number;
+  /** The latest result of `measureKeys`, plus the length of such keys that this owner has stored since. */
+  keyLength: number;
 }
 
 /** Returns an entry's share of `OwnedState.length`. */
@@ -43,7 +43,7 @@ export async function readOwnedState(
   const { state, notes } = decodeState(storage, header, entries);
   const keyCount = await countKeys(tables, getKeyGenerations(notes.keysSwapped).current);
   const length = entries.reduce((sum, [, key, value]) => sum + measureEntry(key, value), 0);
-  return { store: state, notes, keyCount, length };
+  return { store: state, notes, keyCount, length, keyLength: 0 };
 }
 
 /** The pages need no shared snapshot, because the takeover has fenced every other writer. */

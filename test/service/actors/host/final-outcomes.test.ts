@@ -1,0 +1,228 @@
+import { expect, test } from '@jest/globals';
+import { VersionedMap } from 'maelstate/raft';
+import { assign, createMachine } from 'xstate';
+import { assertKeyWithinStateLimit } from '../../../../src/service/actors/requests/errors.ts';
+import type { ReplicatedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
+import actorStore from '../../../../src/service/actors/store/actors.ts';
+import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
+import fc from '../../../support/fast-check.ts';
+import { runs } from '../../../support/runs.ts';
+
+const HOUR = 3_600_000;
+
+/** These three are from the manual. */
+const RETENTION_MS = 24 * HOUR;
+const DELETED_RETENTION_MS = 8 * HOUR;
+const FLOOD_SIZE = 50_000;
+
+const { service } = actorStore;
+
+/** Each request has one key. `isGenerated` stands for a call of the client, whose retries have an age. */
+const REQUESTS = [
+  { type: 'send', id: 'a', key: 'chosen', isGenerated: false },
+  { type: 'send', id: 'a', key: 'maelstate.send', isGenerated: true },
+  { type: 'start', id: 'a', key: 'maelstate.start', isGenerated: true },
+] as const;
+type Request = (typeof REQUESTS)[number];
+
+const toStoredKey = (id: string, key: string) => JSON.stringify([id, key]);
+const floodKeys = VersionedMap.of(
+  Array.from({ length: FLOOD_SIZE }, (_, key) => [toStoredKey('busy', `${key}`), 'x'] as const),
+);
+
+/** Runs a host on the real store, and sends other traffic without paying for each of its requests. */
+class World {
+  isOpen = false;
+  /** The key of each request that a transition handled. */
+  readonly paid: string[] = [];
+  readonly fixture: ActorHostFixture;
+  #floodCount = 0;
+
+  constructor(storeVersion: number) {
+    const pay = {
+      guard: () => this.isOpen,
+      actions: [assign({}), ({ event }: any) => this.paid.push(event.key)],
+    };
+    const machine = createMachine({
+      id: 'job',
+      on: { pay, tick: { actions: assign({}) } },
+    } as never);
+    this.fixture = Object.assign(new ActorHostFixture(machine), {
+      storeVersion,
+      keyRetentionMs: RETENTION_MS,
+    });
+  }
+
+  /** Fills the generation that takes this kind of key, and sends one more such request. */
+  async flood(isGenerated: boolean): Promise<void> {
+    const { fixture } = this;
+    const name = isGenerated && fixture.storeVersion > 4 ? 'generatedKeys' : 'keys';
+    let keys = floodKeys as ReplicatedActorsState['keys'];
+    for (const key of REQUESTS.map((request) => toStoredKey(request.id, request.key))) {
+      const record = fixture.state[name]?.get(key);
+      if (record) keys = keys.set(key, record);
+    }
+    fixture.state = { ...fixture.state, [name]: keys };
+    const key = `${isGenerated ? 'maelstate.' : 'k'}${this.#floodCount++}`;
+    await fixture.send('busy', { type: 'tick' }, key);
+  }
+
+  async pass(ms: number): Promise<void> {
+    const { fixture } = this;
+    const end = fixture.now + ms;
+    for (let now; (now = service.dueAt(fixture.state)) <= end;) {
+      const moment = { now, version: fixture.storeVersion };
+      fixture.state = service.ring(fixture.state, moment).state as ReplicatedActorsState;
+    }
+    await fixture.pass(ms);
+  }
+
+  async delete(id: string): Promise<void> {
+    while (this.fixture.state.actors.has(id)) await this.fixture.end(id);
+  }
+
+  /** Returns the response or the error, and whether the attempt had an effect. */
+  async attempt({ type, id, key }: Request, ageMs?: number) {
+    const { fixture, paid } = this;
+    const [paidCount, existed] = [paid.length, fixture.state.actors.has(id)];
+    const command = { type, id, key, repeated_after_ms: ageMs, event: { type: 'pay', key } };
+    const reply: any = await fixture.host.serve(command as never).catch((error) => error);
+    await fixture.pass(0);
+    const isApplied =
+      type === 'send' ? paid.length > paidCount : !existed && fixture.state.actors.has(id);
+    return { reply, isApplied };
+  }
+}
+
+const step = fc.oneof(
+  {
+    weight: 8,
+    arbitrary: fc.record({ request: fc.constantFrom(...REQUESTS), isRetry: fc.boolean() }),
+  },
+  { weight: 3, arbitrary: fc.record({ hours: fc.constantFrom(0.001, 1, 7, 9) }) },
+  { weight: 3, arbitrary: fc.record({ flood: fc.constantFrom('chosen', 'generated') }) },
+  { weight: 5, arbitrary: fc.constantFrom('toggle', 'toggle', 'delete', 'delete', 'crash') },
+);
+type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
+
+/** What a caller has been promised: that no further attempt of its request has an effect. */
+interface Promised {
+  until: number;
+  /** The number of floods of generated keys at that time. */
+  floods: number;
+}
+
+/** The oracle knows only the responses, the effects, and the limits in the manual. */
+async function check(steps: readonly Step[], storeVersion = service.version): Promise<void> {
+  const world = new World(storeVersion);
+  const { fixture } = world;
+  const promises = new Map<Request, Promised>();
+  const firstSentAt = new Map<Request, number>();
+  let floods = 0;
+  await world.pass(24 * HOUR); // No erasure is due in the first hours after the epoch.
+  await fixture.start('busy');
+  for (const next of steps) {
+    if (next === 'toggle') world.isOpen = !world.isOpen;
+    else if (next === 'crash') fixture.restart();
+    else if (next === 'delete') await world.delete('a');
+    else if ('hours' in next) await world.pass(next.hours * HOUR);
+    else if ('flood' in next) {
+      await world.flood(next.flood === 'generated');
+      if (next.flood === 'generated') floods++;
+    } else {
+      const { request, isRetry } = next;
+      const { now } = fixture;
+      const isFirst = !firstSentAt.has(request);
+      if (isFirst) firstSentAt.set(request, now);
+      const ageMs = isRetry ? now - (firstSentAt.get(request) as number) : undefined;
+      const { reply, isApplied } = await world.attempt(request, ageMs);
+      const promised = promises.get(request);
+      // A first attempt that arrives late looks like a new request once its key has been evicted.
+      const isExcused = request.isGenerated && !isRetry && floods - (promised?.floods ?? 0) > 1;
+      const isPromised = promised !== undefined && now < promised.until && !isExcused;
+      if (isApplied && isPromised) throw new Error(`${request.key} was applied after its outcome`);
+      if (reply.code === 0 && !(request.isGenerated && floods > 1)) throw reply;
+      if (reply.code !== 0 && isFirst && request.type === 'send' && isApplied !== world.isOpen)
+        throw new Error(`The guard did not decide the first attempt of ${request.key}`);
+      const isFinal = isApplied || (request.isGenerated && isRetry && !(reply instanceof Error));
+      const until = request.isGenerated ? Infinity : now + RETENTION_MS;
+      if (isApplied || (isFinal && !promised)) promises.set(request, { until, floods });
+    }
+    if (fixture.state.actors.has('a')) continue;
+    for (const promised of promises.values())
+      promised.until = Math.min(promised.until, fixture.now + DELETED_RETENTION_MS);
+  }
+  await world.delete('a');
+  await world.pass(24 * HOUR);
+  const { erasure, actors: _, ...maps } = fixture.state;
+  for (const key of REQUESTS.map((request) => toStoredKey(request.id, request.key))) {
+    const holders = Object.values(maps).filter(
+      (map) => map instanceof VersionedMap && map.has(key),
+    );
+    expect([holders.length, erasure?.keys[key]]).toEqual([0, undefined]);
+  }
+}
+
+const steps = fc.array(step, { minLength: 10, maxLength: 40, size: 'max' });
+
+test('no attempt has an effect after its outcome was reported, whatever is deleted or evicted', async () => {
+  const property = fc.asyncProperty(steps, (sample) =>
+    expect(check(sample)).resolves.toBeUndefined(),
+  );
+  await fc.assert(property, { numRuns: runs(40, 3000) });
+}, 600_000);
+
+const [chosen] = REQUESTS;
+const send = { request: chosen, isRetry: false };
+const flood = { flood: 'generated' } as const;
+const [brief, long] = [{ hours: 0.001 }, { hours: 9 }] as const;
+const unhandled = { request: chosen, isRetry: true };
+
+test.each<[string, Step[]]>([
+  ['other traffic', ['toggle', send, flood, flood, send]],
+  ['an erasure', [unhandled, { hours: 1 }, 'toggle', send, long, long, 'delete', brief, send]],
+])('the oracle finds the key that store version 4 loses to %s', async (_, sample) => {
+  await expect(check(sample, 4)).rejects.toThrow('applied after its outcome');
+  await check(sample);
+});
+
+test('a chosen key is dropped after two retention periods with traffic', async () => {
+  const world = Object.assign(new World(service.version), { isOpen: true });
+  await world.fixture.start('busy');
+  await world.attempt(chosen);
+  for (const isApplied of [false, true]) {
+    await world.pass(RETENTION_MS);
+    await world.flood(false);
+    expect(await world.attempt(chosen)).toMatchObject({ isApplied });
+  }
+});
+
+test('a full state takes no more chosen keys than one generation', async () => {
+  const world = new World(service.version);
+  await world.fixture.start('busy');
+  const store = (key: string) => () =>
+    assertKeyWithinStateLimit(
+      { type: 'retry', id: 'busy' },
+      world.fixture.state,
+      toStoredKey('busy', key),
+    );
+  expect(store('chosen')).not.toThrow();
+  await world.flood(false);
+  expect(store('chosen')).toThrow('--key-retention');
+  expect(store('maelstate.1')).not.toThrow();
+});
+
+test('an actor never repeats a version after a restore', async () => {
+  const { fixture } = Object.assign(new World(service.version), { isOpen: true });
+  await fixture.start('a');
+  const backup = fixture.state;
+  const versions = [];
+  for (const _ of ['lost', 'restored']) {
+    fixture.state = backup;
+    fixture.restart();
+    await fixture.pass(1000);
+    await fixture.send('a', { type: 'pay' });
+    versions.push(fixture.state.actors.get('a')?.version);
+  }
+  expect(versions[1]).toBeGreaterThan(versions[0] as number);
+});
