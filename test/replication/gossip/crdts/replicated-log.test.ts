@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
+import { advanceVersion } from '../../../support/gossip/advance-version.ts';
 import fc from '../../../support/fast-check.ts';
 import { CounterLog } from '../../../../src/replication/gossip/crdts/counter-log.ts';
 import { EntryLog } from '../../../../src/replication/gossip/crdts/entry-log.ts';
 import {
-  advanceVersion,
   type ReplicatedLog,
   type EntryRange,
 } from '../../../../src/replication/gossip/crdts/replicated-log.ts';
