@@ -25,7 +25,7 @@ export interface Handover {
 }
 
 /** Returns the fields with which a handover starts. */
-export const createHandover = ({ peers }: Routes, latestLog: ReplicatedLog) => ({
+export const createHandover = ({ peers, latestLog }: Routes & { latestLog: ReplicatedLog }) => ({
   handoverTarget: latestLog.version(),
   // A peer may have restarted empty since its last vector.
   peers: peers.map((peer) => ({ ...peer, version: undefined })),

@@ -2,7 +2,7 @@ import type { EndpointId, Json } from 'maelstate';
 import { List } from '../../collections/list.ts';
 import { isSingleWrite } from '../crdts/check-state.ts';
 import { covers, type ReplicatedLog, type VersionVector } from '../crdts/replicated-log.ts';
-import { expires } from '../crdts/replicated-values.ts';
+import { expires, usesClock } from '../crdts/replicated-values.ts';
 import type { MapStatus, StatePart } from '../protocol/messages.ts';
 import { computeGossipTiming } from '../protocol/timing.ts';
 
@@ -32,7 +32,6 @@ export interface Staging {
 /** The fields of a node's context that staging reads. */
 export interface Stager extends Staging {
   log: ReplicatedLog;
-  usesClock: boolean;
   budgetMs: number;
   now: () => number;
 }
@@ -51,8 +50,8 @@ function isBusy({ staged, budgetMs, now }: Stager, peer: EndpointId): boolean {
 
 /** Returns the status for a peer's link, or `undefined` if the log isn't a map. */
 export function getMapStatus(context: Stager, peer: EndpointId): MapStatus | undefined {
-  const { usesClock, staged } = context;
-  if (!usesClock) return undefined;
+  const { log, staged } = context;
+  if (!usesClock(log)) return undefined;
   if (isBusy(context, peer)) return { isBusy: true };
   if (staged?.src !== peer) return {};
   return { staged: { id: staged.id, count: staged.entries!.length } };
@@ -66,8 +65,8 @@ function omitKnownValue(log: ReplicatedLog, entry: Json): Json {
 
 /** Returns the staged state with one more part, or `undefined` if the node ignores that part. */
 export function stagePart(context: Stager, src: EndpointId, part: StatePart) {
-  const { usesClock, staged, log, now } = context;
-  if (!usesClock || isBusy(context, src)) return undefined;
+  const { staged, log, now } = context;
+  if (!usesClock(log) || isBusy(context, src)) return undefined;
   const { id, first, total, version, historyBytes } = part;
   // A map whose keys expire has room for a second copy, and may forget a key before the merge.
   const entries = expires(log)
