@@ -41,6 +41,7 @@ const benchmarks = {
     'service/actors.mjs',
     'service/postgres.mjs',
   ],
+  contexts: ["A durable actor's CPU time per event, by context", 'service/contexts.mjs'],
   postgres: ['Durable actors in PostgreSQL: throughput and failover time', 'service/postgres.mjs'],
   frames: ['Frame rate of the inspector and the player', 'frames.mjs'],
 };

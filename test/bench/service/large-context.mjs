@@ -1,41 +1,62 @@
 // Prints the CPU time per event and the peak memory, as JSON, for a durable actor with a context of
-// the given size. `actors.mjs` runs it as `node large-context.mjs CHECKOUT BYTES CLIENTS [dates]`.
+// the given size. `contexts.mjs` runs it as `node large-context.mjs CHECKOUT BYTES SHAPE WORK`.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const [checkout, bytes, clients = 1, contents] = process.argv.slice(2);
+const [checkout, bytes, shape, work] = process.argv.slice(2);
 const load = createRequire(join(checkout, 'package.json'));
 const { serve } = await import(load.resolve('maelstate/service'));
-const { assign, createMachine } = load('xstate');
+const { assign, createMachine, fromCallback, fromPromise } = load('xstate');
 
 /** Each item is about 80 characters of JSON. */
-const items = Array.from({ length: Number(bytes) / 80 }, (_, index) => ({
-  id: `item-${index}`,
-  note:
-    contents === 'dates' ? new Date(1.7e12 + index * 61_234) : `a thing that is called ${index}`,
-  price: index * 1.5,
-  isNew: index % 2 === 0,
-}));
+const createItems = (getNote = (index) => `a thing that is called ${index}`) =>
+  Array.from({ length: Number(bytes) / 80 }, (_, index) => ({
+    id: `item-${index}`,
+    note: getNote(index),
+    price: index * 1.5,
+    isNew: index % 2 === 0,
+  }));
+const shapes = {
+  list: createItems,
+  dates: () => createItems((index) => new Date(1.7e12 + index * 61_234)),
+  nested: () => createItems((index) => ({ by: { id: index }, tags: ['a'] })),
+  record: () => Object.fromEntries(createItems().map((item) => [item.id, item])),
+  map: () => new Map(createItems().map((item) => [item.id, item])),
+  frozen: () => Object.freeze(createItems().map(Object.freeze)),
+  numbers: () => Array.from({ length: Number(bytes) / 7 }, (_, index) => 100_000 + index),
+  text: () => 'a thing '.repeat(Number(bytes) / 8),
+};
+
 const up = assign({ count: ({ context }) => context.count + 1, last: ({ event }) => event.text });
-const machine = createMachine({
-  id: 'basket',
-  context: { count: 0, items, last: '' },
-  on: { up: { actions: up } },
+const append = assign({
+  items: ({ context }) => [...context.items.slice(1), { id: context.count }],
 });
+const input = ({ context }) => ({ count: context.count });
+const works = {
+  assign: { on: { up: { actions: up } } },
+  append: { on: { up: { actions: [up, append] } } },
+  action: { on: { up: { actions: [up, ({ context }) => context.count] } } },
+  callback: { invoke: { src: fromCallback(() => () => {}), input }, on: { up: { actions: up } } },
+  promise: {
+    initial: 'idle',
+    states: {
+      idle: { on: { up: { target: 'busy', actions: up } } },
+      busy: { invoke: { src: fromPromise(async () => {}), input, onDone: 'idle' }, on: { up: {} } },
+    },
+  },
+};
+const context = { count: 0, items: shapes[shape](), last: '' };
+const machine = createMachine({ id: 'basket', context, ...works[work] });
 
 const dataDir = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'context-'));
 const baskets = await serve(machine, { dataDir, log: () => {} });
-const sendSequentially = async (id, times) => {
+const send = async (times) => {
   for (let remaining = times; remaining > 0; remaining--)
-    await baskets.send(id, { type: 'up', text: `${remaining}` });
+    await baskets.send('1', { type: 'up', text: `${remaining}` });
 };
-const send = (times) =>
-  Promise.all(
-    Array.from({ length: clients }, (_, id) => sendSequentially(`${id}`, times / clients)),
-  );
-const times = Math.round(30_000_000 / (15_000 + Number(bytes))) * Math.min(clients, 16);
+const times = Math.round(30_000_000 / (15_000 + Number(bytes)));
 await send(times / 4);
 const before = process.cpuUsage();
 await send(times);
