@@ -1,6 +1,6 @@
 import type { AnyActorRef, AnyEventObject, AnyMachineSnapshot, Subscription } from 'xstate';
 import { bindErrorBoundary } from '../../../node/runtime/error-boundary.ts';
-import { copyData } from '../values/copy-data.ts';
+import { lend } from '../values/working-copy.ts';
 
 /** The callbacks of one call to `subscribe` or `on`. */
 export interface Subscriber {
@@ -14,7 +14,7 @@ export interface Subscriber {
 
 /** Something that an actor reports to its subscribers. */
 export type Notice =
-  | { kind: 'next' | 'error'; value: unknown }
+  | { kind: 'next' | 'error'; getValue(): unknown }
   | { kind: 'complete' }
   | { kind: 'emit'; value: AnyEventObject };
 
@@ -26,18 +26,8 @@ export interface CommittedActor {
   subscribers?: Map<Subscriber, (run: () => void) => void>;
 }
 
-/** Follows one of an actor's objects from step to step, after a side effect got a copy of it. */
-export interface Origin {
-  current: object;
-}
-
-/** Lets a system that restores a committed state recognize the objects that were lent. */
-export interface Loans {
-  /** By committed object. */
-  origins: ReadonlyMap<object, Origin>;
-  /** The committed data of each actor, by `sessionId`. */
-  data: ReadonlyMap<string, unknown>;
-}
+/** The original objects of a system: each actor's by `sessionId`, and the events of the timers. */
+export type SystemData = ReadonlyMap<string, unknown>;
 
 /**
  * What side effects see of a durable actor: the last committed snapshot of the root and of each
@@ -53,8 +43,10 @@ export class CommittedState {
   registered: Record<string, AnyActorRef | undefined> = {};
   /** Whether code outside the system may hold a ref to one of its actors. */
   isShared = false;
-  /** The objects of which side effects have copies, as of the last commit that didn't fail the actor. */
-  loans: Loans | undefined;
+  /** The data of the last commit that didn't fail the actor, and of a later write whose outcome may be unknown. */
+  data: { committed?: SystemData; written?: SystemData } = {};
+  /** Leads from the objects of discarded systems, of which side effects can have copies, to the restored ones. */
+  readonly successors = new WeakMap<object, { current: object }>();
   /** The root actor's `sessionId`. */
   readonly #key: string;
   readonly #registry: CommittedStateRegistry;
@@ -113,7 +105,7 @@ export class CommittedState {
           .map(
             ([subscriber, notify]) =>
               () =>
-                notify(() => subscriber.handle?.(copyData(notice.value))),
+                notify(() => subscriber.handle?.(lend(notice.value))),
           ),
       );
     }
@@ -124,7 +116,7 @@ export class CommittedState {
     const call = (subscriber: Subscriber) =>
       notice.kind === 'complete'
         ? subscriber.complete?.()
-        : subscriber[notice.kind]?.(copyData(notice.value));
+        : subscriber[notice.kind]?.(lend(notice.getValue()));
     return subscribers.map(
       ([subscriber, notify]) =>
         () =>

@@ -202,6 +202,7 @@ type MachineSnapshotFields = Parameters<AnyStateMachine['resolveState']>[0];
  * @param allowTaggedJson whether every node can read tagged JSON, which store version 4 introduced
  * @param onLoss called if the text omits or simplifies a part of an error, a task, or the result of
  *   a promise
+ * @param trees see `encodeTaggedJson`
  * @throws TypeError if a part of the value cannot be serialized
  */
 export function serializeActorState(
@@ -210,10 +211,11 @@ export function serializeActorState(
   name: string,
   allowTaggedJson = false,
   onLoss = () => {},
+  trees?: ReadonlySet<unknown>,
 ): string {
-  const { ended } = value as Partial<PersistedSystem>;
+  const { ended, tasks, journal, snapshot } = value as Partial<PersistedSystem>;
   const definedFields = omitUndefined(value, 'ended');
-  const json = ended?.size ? undefined : encodeTaggedJson(definedFields);
+  const json = ended?.size || tasks?.length ? undefined : encodeTaggedJson(definedFields, trees);
   if (json === definedFields) return JSON.stringify(json);
   if (json !== undefined && allowTaggedJson) return `${TAGGED_JSON_PREFIX}${JSON.stringify(json)}`;
   const reducers = {
@@ -224,7 +226,6 @@ export function serializeActorState(
   };
   // A promise may return a class instance, such as a `Response`, as long as the machine doesn't put it in its context.
   // The instance still reaches the arguments of tasks, the journal, and the snapshot of the finished promise.
-  const { tasks, journal, snapshot } = definedFields as Partial<PersistedSystem>;
   const bestEffort = new Set<unknown>([tasks, journal, ...findFinishedEffects(snapshot)]);
   const reduceActor = (part: unknown) => {
     if (!isActor<SystemActor>(part)) return false;

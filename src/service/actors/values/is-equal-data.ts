@@ -1,41 +1,27 @@
-import { isDeepStrictEqual } from 'node:util';
-import { getBuiltInTag, isObject, isPlainObject } from './properties.ts';
+import { type Copies, listMembers } from './copy-data.ts';
+import { isObject } from './properties.ts';
 
 /**
- * Returns whether a result of `copyData` still equals its original. Unlike `isDeepStrictEqual`, this
- * compares a shared object once, and it compares errors and class instances by identity.
+ * Returns whether two values have the same contents. Unlike `isDeepStrictEqual`, this compares a
+ * shared object once, and it compares errors, actor refs, and class instances by identity.
+ *
+ * @param pairs receives the corresponding objects
+ * @param isRestored whether `b` was read from storage, so that its errors and refs are new objects
  */
-export function isEqualData(a: unknown, b: unknown): boolean {
-  try {
-    return isEqual(a, b, new Map());
-  } catch {
-    return true; // A getter threw, which shows no difference.
-  }
-}
-
-function isEqual(a: any, b: any, pairs: Map<object, object>): boolean {
-  if (Object.is(a, b)) return true;
-  if (!isObject(a) || !isObject(b)) return false;
-  if (pairs.get(a) === b) return true;
+export function isEqualData(
+  a: unknown,
+  b: unknown,
+  pairs: Copies = new Map(),
+  isRestored = false,
+): boolean {
+  if (!isObject(a) || !isObject(b)) return Object.is(a, b);
+  if (a === b || pairs.get(a) === b) return true;
   pairs.set(a, b);
-  if (Array.isArray(a)) {
-    if (!Array.isArray(b) || a.length !== b.length) return false;
-  } else if (!isPlainObject(a) || !isPlainObject(b)) return isEqualBuiltIn(a, b, pairs);
-  const [keys, otherKeys] = [Object.keys(a), Object.keys(b)];
+  const [members, others] = [listMembers(a), listMembers(b)];
+  if (!members || !others) return isRestored && members === others;
   return (
-    keys.length === otherKeys.length &&
-    keys.every(
-      (key, index) =>
-        key === otherKeys[index] && isEqual(Reflect.get(a, key), Reflect.get(b, key), pairs),
-    )
+    Array.isArray(a) === Array.isArray(b) &&
+    members.length === others.length &&
+    members.every((member, index) => isEqualData(member, others[index], pairs, isRestored))
   );
-}
-
-function isEqualBuiltIn(a: any, b: any, pairs: Map<object, object>): boolean {
-  const tag = getBuiltInTag(a);
-  if (tag !== getBuiltInTag(b)) return false;
-  if (tag === 'Map' || tag === 'Set') return isEqual([...a], [...b], pairs);
-  if (tag === 'URL' || tag === 'URLSearchParams') return String(a) === String(b);
-  if (tag === 'Date') return Object.is(a.getTime(), b.getTime());
-  return (tag === 'ArrayBuffer' || ArrayBuffer.isView(a)) && isDeepStrictEqual(a, b);
 }

@@ -5,10 +5,10 @@ import { dateToJson } from './date-to-json.ts';
 import { type EncodeOptions, Encoder, type Reducers, Tagged } from './encoder.ts';
 import { restoreError } from './errors.ts';
 import { MAX_EVENT_DEPTH } from './expansion.ts';
+import { flattenCommonData } from './flatten.ts';
 import {
   defineOwnProperty,
-  hasGetter,
-  isArrayIndex,
+  isBasicData,
   isIndexed,
   isObject,
   padWithHoles,
@@ -47,15 +47,19 @@ export const isPlainJson = (value: unknown): value is Json => encodeTaggedJson(v
  * compact one-byte strings.
  */
 const TAG_PREFIX = '\u007F';
+/** A string that starts with a lower character has no prefix that needs a tag. */
+const TAG_CODE = 0x7f;
 
 /**
  * Replaces `undefined`, dates, `-0`, and non-finite numbers with tagged strings, so that the value
  * can be written as JSON. Returns the same value if nothing needs a tag, or `undefined` if the
  * value requires `devalue`.
+ *
+ * @param trees parts that are known to consist of ordinary objects that occur nowhere else
  */
-export function encodeTaggedJson(value: unknown): unknown {
+export function encodeTaggedJson(value: unknown, trees?: ReadonlySet<unknown>): unknown {
   try {
-    return encodeTaggedValue(value, { seen: new Set(), length: 0 }, 0);
+    return encodeTaggedValue(value, { seen: new Set(), length: 0, trees }, 0, false);
   } catch {
     return undefined; // A proxy threw. `pack` reports its path.
   }
@@ -66,12 +70,14 @@ const MAX_JSON_LENGTH = 8_000_000;
 
 function encodeTaggedValue(
   value: unknown,
-  walk: { seen: Set<object>; length: number },
+  walk: { seen: Set<object>; length: number; trees: ReadonlySet<unknown> | undefined },
   depth: number,
+  isInTree: boolean,
 ): unknown {
   if (typeof value === 'string') {
     walk.length += value.length;
     if (walk.length > MAX_JSON_LENGTH) return undefined;
+    if (value === '' || value.charCodeAt(0) < TAG_CODE) return value;
     return value.startsWith(TAG_PREFIX) || value.startsWith(EXACT_NUMBER_PREFIX)
       ? `${TAG_PREFIX}s${value}`
       : value;
@@ -82,34 +88,26 @@ function encodeTaggedValue(
   }
   if (typeof value === 'boolean' || value === null) return value;
   if (value === undefined) return `${TAG_PREFIX}u`;
-  if (typeof value !== 'object' || walk.seen.has(value) || depth >= MAX_EVENT_DEPTH)
+  if (typeof value !== 'object' || depth >= MAX_EVENT_DEPTH) return undefined;
+  const isChecked = isInTree || walk.trees?.has(value) === true;
+  if (!isChecked && (walk.seen.size === walk.seen.add(value).size || !isBasicData(value)))
     return undefined;
-  walk.seen.add(value);
-  if (Object.getOwnPropertySymbols(value).length > 0) return undefined;
-  const prototype = Object.getPrototypeOf(value);
   if (Array.isArray(value)) {
-    const names = Object.keys(value);
-    const isDense = names.length === value.length && isArrayIndex(names.at(-1) ?? '0');
-    if (!isDense || prototype.constructor.name !== 'Array') return undefined;
     let items: unknown[] | undefined;
     for (let index = 0; index < value.length; index++) {
-      const encoded = encodeTaggedValue(value[index], walk, depth + 1);
+      const encoded = encodeTaggedValue(value[index], walk, depth + 1, isChecked);
       if (encoded === undefined) return undefined;
       if (encoded !== value[index]) (items ??= [...value])[index] = encoded;
     }
     return items ?? value;
   }
-  if (prototype !== Object.prototype) {
-    const isDate = prototype?.constructor?.name === 'Date' && Object.keys(value).length === 0;
-    return isDate ? `${TAG_PREFIX}d${dateToJson(value as Date) ?? ''}` : undefined;
-  }
+  if (Object.getPrototypeOf(value) !== Object.prototype)
+    return `${TAG_PREFIX}d${dateToJson(value as Date) ?? ''}`;
   let copy: Record<string, unknown> | undefined;
   for (const name in value) {
-    if (hasGetter(value, name)) return undefined;
     const child = (value as Record<string, unknown>)[name];
-    if (child === undefined && Object.getOwnPropertyDescriptor(value, name)?.set) return undefined;
     walk.length += name.length;
-    const encoded = encodeTaggedValue(child, walk, depth + 1);
+    const encoded = encodeTaggedValue(child, walk, depth + 1, isChecked);
     if (encoded === undefined) return undefined;
     if (encoded !== child) (copy ??= { ...value } as Record<string, unknown>)[name] = encoded;
   }
@@ -151,6 +149,8 @@ export function pack(
   reducers: Reducers = {},
   options: Omit<EncodeOptions, 'reducers'> = {},
 ): string {
+  const text = flattenCommonData(value, reducers);
+  if (text !== undefined) return text;
   const encoded = new Encoder({ ...options, reducers }).encode(value);
   const types = [...Object.keys(reducers), 'Error', 'Entries', 'Named'].map((type) => [
     type,

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import {
   assign,
   createMachine,
+  emit,
   fromCallback,
   fromPromise,
   raise,
@@ -92,6 +93,49 @@ const routes = {
     entry: ({ context, self }: any) =>
       shipping.promise.then(() => self.send({ type: 'shipped', item: context.items[0] })),
   },
+  'an action that reads its context late': {
+    entry: async (args: any) => {
+      await shipping.promise;
+      args.self.send({ type: 'shipped', item: args.context.items[0] });
+    },
+  },
+  getSnapshot: {
+    invoke: {
+      src: fromCallback(({ sendBack, self }: any) =>
+        ship(sendBack, self._parent.getSnapshot().context.items[0]),
+      ),
+    },
+  },
+  'a child that has finished': {
+    entry: assign({
+      child: ({ context, spawn }: any) => spawn('packer', { input: context.items[0] }),
+    }),
+    after: {
+      5: {
+        actions: raise(({ context }: any) => ({
+          type: 'shipped',
+          item: context.child.getSnapshot().context.item,
+        })),
+      },
+    },
+  },
+  'a subscription': {
+    invoke: {
+      src: fromCallback(({ sendBack, self }: any) => {
+        const { unsubscribe } = self._parent.subscribe(({ context }: any) => {
+          unsubscribe();
+          ship(sendBack, context.items[0]);
+        });
+      }),
+    },
+  },
+  'an emitted event': {
+    invoke: {
+      src: fromCallback(({ sendBack, self }: any) => {
+        self._parent.on('touched', ({ item }: any) => ship(sendBack, item));
+      }),
+    },
+  },
   'an event to a callback': {
     invoke: {
       id: 'worker',
@@ -103,39 +147,88 @@ const routes = {
   },
 };
 
-test.each([
-  ...Object.keys(routes).flatMap((route) =>
-    ['another step', 'an eviction', 'a rejected event'].map((incident) => [route, incident]),
-  ),
-  ...Object.keys(routes)
-    .slice(0, 5)
-    .map((route) => [route, 'a restart']),
-])("an actor's object keeps its identity through %s and %s", async (route, incident) => {
-  shipping = createDeferred();
-  const context = () => ({ items: [{ name: 'tea' }, { name: 'tea' }] });
-  const on = { shipped: remove, touch: { actions: assign({}) }, cheat: { guard: cheat } };
-  const orders = new ActorHostFixture(
-    createMachine({ context, on, ...routes[route as 'an action'] } as never),
-  );
-  await orders.start('1');
-  if (incident === 'a restart') orders.restart();
-  if (incident === 'an eviction') orders.host.evict('1', Infinity);
-  if (incident === 'a rejected event') await orders.send('1', { type: 'cheat' }).catch(() => {});
-  await orders.send('1', { type: 'touch' });
-  shipping.resolve();
-  await orders.pass(5);
-  expect(orders.view('1').context).toEqual({ items: [{ name: 'tea' }] });
+const packer = createMachine({
+  context: ({ input: item }: any) => ({ item }),
+  initial: 'done',
+  states: { done: { type: 'final' } },
 });
 
-test('an object with an actor ref keeps its identity through a promise and an eviction', async () => {
-  shipping = createDeferred();
-  const context = ({ self }: any) => ({ items: [{ owner: self }] });
-  const orders = new ActorHostFixture(createMachine({ context, ...routes['a promise'] } as never));
-  await orders.start('1');
-  orders.host.evict('1', Infinity);
-  shipping.resolve();
-  await orders.pass(0);
-  expect(orders.view('1').context).toEqual({ items: [] });
+/** What an item holds apart from its name. */
+const contents: Record<string, (self: object, items: object[]) => unknown> = {
+  text: () => 'green',
+  'an error': () => new Error('Out of stock'),
+  'a ref in a map': (self) => new Map([['owner', self]]),
+  'its own list': (_, items) => items,
+  'other built-in types': () => [
+    new Date(0),
+    /a/,
+    Buffer.from('a'),
+    new Uint16Array(1),
+    new Set([{}]),
+  ],
+  'a constant': () => Object.freeze({ unit: 'g' }),
+};
+
+const incidents: Record<string, (orders: ActorHostFixture) => unknown> = {
+  'another step': (orders) => orders.send('1', { type: 'touch' }),
+  'an eviction': (orders) => orders.host.evict('1', Infinity),
+  'a rejected event': (orders) => orders.send('1', { type: 'cheat' }).catch(() => {}),
+  'a restart': (orders) => orders.restart(),
+};
+
+/** A restart loses what a callback received. */
+const RECEIVING_ROUTES = ['a subscription', 'an emitted event', 'an event to a callback'];
+
+test.each(Object.entries(routes))(
+  "an actor's object keeps its identity through %s",
+  async (route, config) => {
+    const touched = emit((args: any) => ({ type: 'touched', ...input(args) }));
+    const on = {
+      shipped: remove,
+      touch: { actions: [assign({}), touched] },
+      cheat: { guard: cheat },
+    };
+    const losses: string[] = [];
+    for (const [content, createContent] of Object.entries(contents)) {
+      for (const [incident, cause] of Object.entries(incidents)) {
+        if (incident === 'a restart' && RECEIVING_ROUTES.includes(route)) continue;
+        shipping = createDeferred();
+        const context = ({ self }: any) => {
+          const items: object[] = [];
+          for (const name of ['tea', 'tea'])
+            items.push({ name, content: createContent(self, items) });
+          return { items };
+        };
+        const machine = createMachine({ context, on, ...config } as never, { actors: { packer } });
+        const orders = new ActorHostFixture(machine);
+        await orders.start('1');
+        for (let round = 0; round < 2; round++) {
+          await orders.send('1', { type: 'touch' });
+          await cause(orders);
+        }
+        await orders.pass(0);
+        shipping.resolve();
+        await orders.pass(5);
+        const { status, context: result } = orders.snapshot('1') as any;
+        if (status !== 'active' || result.items.length !== 1)
+          losses.push(`${content}, ${incident}`);
+      }
+    }
+    expect(losses).toEqual([]);
+  },
+);
+
+test.each<[string, (item: any) => unknown]>([
+  ['a symbol key', (item) => (item[Symbol('seen')] = true)],
+  ['a getter', (item) => Object.defineProperty(item, 'total', { get: () => 1, enumerable: true })],
+  ['a class', (item) => Object.setPrototypeOf(item, class Item {}.prototype)],
+])('a step that gives a stored object %s in place is rejected', async (_, change) => {
+  const actions = assign(({ context }: any) => (change(context.item), {}));
+  const carts = new ActorHostFixture(
+    createMachine({ context: () => ({ item: {} }), on: { change: { actions } } } as never),
+  );
+  await carts.start('1');
+  await expect(carts.send('1', { type: 'change' })).rejects.toThrow('Cannot persist');
 });
 
 test("a callback's reply doesn't overtake its earlier event", async () => {

@@ -2,7 +2,18 @@ import assert from 'node:assert/strict';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
 import { serve } from 'maelstate/service';
-import { assign, emit, fromCallback, fromPromise, raise, sendTo, setup, spawnChild } from 'xstate';
+import {
+  assign,
+  createMachine,
+  emit,
+  fromCallback,
+  fromPromise,
+  raise,
+  sendParent,
+  sendTo,
+  setup,
+  spawnChild,
+} from 'xstate';
 import { DataIsolation } from '../../../../src/service/actors/system/effects/data-isolation.ts';
 import { ActorHostFixture, flushPromises } from '../../../support/actors/actor-host-fixture.ts';
 import { runs } from '../../../support/runs.ts';
@@ -45,8 +56,11 @@ function createWorld() {
   const keep = <T>(...values: T[]) => (retained.push(...values), values[0]!);
   const guard = ({ context, event }: any) => Boolean(keep(context, event));
   const note = assign(({ context, event }: any) => {
-    const { lines, items } = keep(event.output ?? event, context);
-    return { notes: [...context.notes, lines ?? [show(items)]] };
+    const { lines, items, key } = keep(event.output ?? event, context);
+    // A crash can repeat an action that has already sent its event.
+    if (context.keys.includes(key)) return {};
+    const keys = key ? [...context.keys, key] : context.keys;
+    return { keys, notes: [...context.notes, lines ?? [show(items)]] };
   });
   const bumpAll = assign(({ context }: any) => (bump(keep(context).items), {}));
   const withItems =
@@ -56,9 +70,10 @@ function createWorld() {
     actions: {
       report: async ({ context, event, self }: any, params: any) => {
         const lines = [show(context.items), show(params.items)];
+        const key = event.item.name;
         keep(event, self.getSnapshot().context);
         await wait();
-        self.send(keep({ type: 'note', lines }));
+        self.send(keep({ type: 'note', lines, key }));
         vandalize(lines);
         setImmediate(keep, context, params); // Until the action ends, a change is an error.
       },
@@ -69,6 +84,10 @@ function createWorld() {
         vandalize(input);
         await wait();
         return keep({ lines });
+      }),
+      child: createMachine({
+        context: ({ input }: any) => keep(input),
+        after: { 10: { guard, actions: sendParent(withItems('note')) } },
       }),
       echo: fromCallback(({ input, receive, sendBack, self }: any) => {
         keep(input);
@@ -81,7 +100,7 @@ function createWorld() {
       }),
     },
   }).createMachine({
-    context: { items: [], notes: [] },
+    context: { items: [], notes: [], keys: [] },
     invoke: { id: 'echo', src: 'echo', input: withItems('start') },
     on: {
       add: {
@@ -98,6 +117,7 @@ function createWorld() {
         }),
       },
       report: { actions: [{ type: 'report', params: withItems('report') }, bumpAll] },
+      delegate: { actions: spawnChild('child', { input: withItems('child') }) },
       remind: { actions: raise(withItems('note'), { delay: 10 }) },
       ask: { actions: sendTo('echo', withItems('ask')) },
       note: { guard, actions: note },
@@ -116,13 +136,16 @@ const TYPES = [
   'work',
   'report',
   'remind',
+  'delegate',
   'ask',
   'finish',
 ] as const;
 const step = fc.record({
   id: fc.constantFrom('ann', 'bob'),
   type: fc.constantFrom(...TYPES),
-  incident: fc.constantFrom('none', 'none', 'none', 'crash', 'restart', 'eviction'),
+  incident: fc.constantFrom('none', 'none', 'none', 'crash', 'lost write', 'restart', 'eviction'),
+  /** The number of writes that precede a crash. */
+  writes: fc.integer({ min: 1, max: 3 }),
 });
 
 const isolation = fc.asyncProperty(
@@ -136,31 +159,41 @@ const isolation = fc.asyncProperty(
       due: [] as Item[][],
     });
     const models = { ann: createModel(), bob: createModel() };
+    let writesLeft = Infinity;
+    fixture.changes.push = () => (--writesLeft === 0 && fixture.crashAfterNextWrite(), 0);
     for (const id in models) await fixture.start(id);
-    for (const [index, { id, type, incident }] of [
+    for (const [index, { id, type, incident, writes }] of [
       ...steps,
-      { id: 'ann', type: 'finish', incident: 'none' } as const,
+      { id: 'ann', type: 'finish', incident: 'none', writes: 0 } as const,
     ].entries()) {
       const model = models[id];
       const text = show(model.items);
       // A crash can lose an event to a callback.
-      if (incident === 'crash' && type !== 'ask' && type !== 'ignore' && type !== 'finish')
-        fixture.crashAfterNextWrite();
-      if (type === 'finish') {
-        for (const resolve of waiting.splice(0)) resolve();
-        await fixture.pass(10);
-        for (const { due, notes } of Object.values(models))
-          for (const lines of due.splice(0).map((items) => [show(items)])) notes.push(lines);
-      } else {
-        const item = createItem(`${id}${index}`);
-        retained.push(item);
-        // A crash leaves the request pending. The final state shows whether it was processed.
-        fixture.send(id, { type, item } as never).catch(() => {});
+      writesLeft = incident === 'crash' && type !== 'ask' ? writes : Infinity;
+      const act = async () => {
+        if (type === 'finish') for (const resolve of waiting.splice(0)) resolve();
+        else {
+          const item = createItem(`${id}${index}`);
+          // A crash leaves the request pending. The final state shows whether it was processed.
+          fixture.send(id, { type, item } as never).catch(() => {});
+          retained.push(item);
+        }
+        await fixture.pass(type === 'finish' ? 10 : 0);
+      };
+      if (incident === 'lost write') {
+        const unblock = fixture.blockWrites();
+        await act();
+        fixture.restart();
+        unblock();
         await fixture.pass(0);
       }
+      await act();
+      if (type === 'finish')
+        for (const { due, notes } of Object.values(models))
+          for (const lines of due.splice(0).map((items) => [show(items)])) notes.push(lines);
       if (type === 'add') model.items.push(createItem(`${id}${index}`));
       if (type === 'clear') model.items = [];
-      if (type === 'remind') model.due.push(model.items);
+      if (type === 'remind' || type === 'delegate') model.due.push(model.items);
       if (type === 'work' || type === 'ask') model.notes.push([text]);
       if (type === 'report') model.notes.push([text, text]);
       if (type === 'bump' || type === 'report') bump(model.items);
@@ -169,6 +202,7 @@ const isolation = fc.asyncProperty(
       retained.pop();
       if (incident === 'eviction') fixture.host.evict(id, Infinity);
       if (incident === 'restart') fixture.restart();
+      writesLeft = Infinity;
       await fixture.pass(0);
     }
     for (const [id, { items, notes }] of Object.entries(models)) {
@@ -198,13 +232,25 @@ test.each<[keyof DataIsolation, (value: any) => unknown]>([
   expect((await fc.check(isolation, { numRuns: 100, endOnFailure: true })).failed).toBe(true);
 });
 
-test('a caller can modify its event as soon as it has called send, and its response', async () => {
+test('a caller can modify its event as soon as it has called send, and every response', async () => {
   const carts = await serve(createWorld().machine, { log() {} });
-  const item = { name: 'tea' };
-  const sending = carts.send('1', { type: 'add', item });
-  item.name = 'junk';
-  vandalize(await sending);
-  const { context } = await carts.send('1', { type: 'ignore' });
-  await carts.close();
-  expect(context).toEqual({ items: [{ name: 'tea' }], notes: [] });
-});
+  const types = fc.array(fc.constantFrom('add', 'clear', 'ignore', 'work', 'ask'));
+  let count = 0;
+  const property = fc.asyncProperty(types, async (sent) => {
+    const id = String(count++);
+    const names: string[] = [];
+    vandalize(await carts.start(id));
+    for (const [index, type] of sent.entries()) {
+      const event = { type, item: createItem(`bob${index}`) };
+      const sending = carts.send(id, event);
+      vandalize(event);
+      vandalize([await sending, await carts.get(id)]);
+      if (type === 'add') names.push(`bob${index}`);
+      if (type === 'clear') names.length = 0;
+    }
+    const { context } = (await carts.send(id, { type: 'ignore' })) as any;
+    assert.equal(show(context.items), show(names.map(createItem)));
+  });
+  const checking = fc.assert(property, { numRuns: runs(5, 200) }).finally(() => carts.close());
+  await expect(checking).resolves.toBeUndefined();
+}, 120_000);

@@ -1,177 +1,178 @@
 import type { AnyEventObject } from 'xstate';
-import { getCurrentSnapshot, replaceSnapshot } from '../../../../node/xstate/actor-internals.ts';
-import { type Copies, copyData, copyTree } from '../../values/copy-data.ts';
-import { isEqualData } from '../../values/is-equal-data.ts';
-import type { Loans, Origin } from '../../state/committed-state.ts';
-import type { ActionTask, Timer } from '../../state/persisted-actor.ts';
+import {
+  getCurrentSnapshot,
+  isStopped,
+  replaceSnapshot,
+} from '../../../../node/xstate/actor-internals.ts';
+import type { CommittedState, SystemData } from '../../state/committed-state.ts';
 import type { SystemActor } from '../../state/system-actor.ts';
+import type { Copies } from '../../values/copy-data.ts';
+import { isActor } from '../../values/is-actor.ts';
+import { isEqualData } from '../../values/is-equal-data.ts';
+import { isObject } from '../../values/properties.ts';
+import { WorkingCopy } from '../../values/working-copy.ts';
+import type { ActorTimerScheduler } from './timer-scheduler.ts';
 
-/** The origins of the objects that side effects got, and of their copies in the events that they sent. */
-const originsByCopy = new WeakMap<object, Origin>();
+type Actors = ReadonlyMap<string, SystemActor>;
 
 /**
  * Keeps a machine from sharing data with other code.
  *
- * Between steps, an actor system holds only objects that no user code has seen, so its state is
- * exactly the state that a restart would load. A step gets a working copy, which it may change in
- * place, and that copy is copied again when the step ends. All actors and timers are copied
- * together, so the references that they share survive.
+ * Between steps, an actor system holds only originals (see `WorkingCopy`), so its state is exactly
+ * the state that a restart would load. A step gets a working copy, which it may change in place. All
+ * actors and timers are copied together, so the references that they share survive.
  */
 export class DataIsolation {
+  /** The contexts, if they are known to be trees, which are cheaper to copy and to serialize. */
+  trees: ReadonlySet<unknown> = new Set();
+  readonly #state: CommittedState;
+  readonly #timers: ActorTimerScheduler;
+  readonly #getActors: () => Actors;
   /** Whether the system holds a working copy. A new system does, because its constructor runs user code. */
-  isOpen = true;
-  /** Whether serialization has shown that the contexts are trees, which makes them cheaper to copy. */
-  hasTrees = false;
-  /** Maps the objects from before the step, and the arguments of its actions, to the working copy. */
-  #working: Copies = new Map();
-  /** Maps working objects to their latest copies in the arguments of this step's actions. */
-  readonly #captured: Copies = new Map();
-  /** The inputs with which the running promises, callbacks, and observables started. */
-  readonly #inputs = new Map<SystemActor, unknown>();
-  /** By `Origin.current`. */
-  #origins = new Map<object, Origin>();
+  #isOpen = true;
+  #working = new WorkingCopy();
+  /** The inputs with which the promises, callbacks, and observables started. */
+  #inputs = new Map<SystemActor, unknown>();
 
-  /** Gives a step its working copy. */
-  beginStep(actors: Iterable<SystemActor>, timers: readonly Timer[]): void {
-    for (const actor of actors) {
-      const snapshot = getCurrentSnapshot(actor);
-      if (actor.began) this.#inputs.set(actor, snapshot.input);
-      replaceSnapshot(actor, this.#copySnapshot(actor, this.#working));
-    }
-    for (const timer of timers) if (timer.event) timer.event = copyData(timer.event, this.#working);
-    this.#moveOrigins(this.#working);
-    this.isOpen = true;
-    this.hasTrees = false;
+  constructor(state: CommittedState, timers: ActorTimerScheduler, getActors: () => Actors) {
+    this.#state = state;
+    this.#timers = timers;
+    this.#getActors = getActors;
   }
 
-  /** Returns whether the step has changed the input of an invocation in place. */
-  hasChangedInput(): boolean {
-    for (const [actor, input] of this.#inputs) {
-      const snapshot = getCurrentSnapshot(actor);
-      if (snapshot.status === 'active' && !isEqualData(input, snapshot.input)) return true;
-    }
-    return false;
+  /** Copies a side effect's event into the next step, whose objects take the place of their originals. */
+  receive(event: AnyEventObject): AnyEventObject {
+    let actors: Actors | undefined;
+    const substitute = (part: object): object | undefined => {
+      if (isActor(part)) return rebindActorRef(part, (actors ??= this.#getActors()));
+      const current = this.#state.successors.get(part)?.current ?? part;
+      return current === part ? undefined : this.#working.open(current, substitute);
+    };
+    return this.#working.open(event, substitute);
+  }
+
+  /** Gives a step its working copy. */
+  beginStep(): void {
+    this.endStep();
+    const working = this.#working;
+    const open = (actor: SystemActor) => {
+      const data = getData(actor);
+      if (actor.began) this.#inputs.set(actor, data.input);
+      if (!this.trees.has(data.context)) return setData(actor, working.open(data));
+      const context = working.openTree(data.context);
+      setData(actor, { ...working.open({ ...data, context: undefined }), context });
+    };
+    for (const timer of this.#timers.all) if (timer.event) timer.event = working.open(timer.event);
+    const actors = new Set(this.#getActors().values());
+    for (const actor of actors) open(actor);
+    for (const actor of listEnded(working, actors)) open(actor);
+    this.#isOpen = true;
+  }
+
+  /** Returns the current value of data that leaves the step, such as the arguments of an action. */
+  capture<T>(value: T): T {
+    return this.#working.seal(value);
+  }
+
+  /** Like `capture`, for data that usually has no receiver. The result must be called after the step. */
+  captureLater(value: unknown): () => unknown {
+    const working = this.#working;
+    return () => working.seal(value);
   }
 
   /**
-   * Takes the result of a step away from the code that it ran. The arguments of an action and the
-   * input of an invocation keep their values, even if the step changed those objects in place.
+   * Takes the result of a step away from the code that it ran. It must run before any code outside the
+   * step can. The input of an invocation keeps its value, even if the step changed it in place.
    */
-  endStep(actors: Iterable<SystemActor>, timers: readonly Timer[], tasks: readonly ActionTask[]) {
-    const copies: Copies = new Map();
-    const preserve = <T>(earlier: T): T =>
-      copyData(earlier, copies, (part) => {
-        const working = ifEqual(part, this.#working.get(part));
-        return working && copyData(working, copies);
-      });
-    for (const actor of actors) {
-      const snapshot = this.#copySnapshot(actor, copies);
+  endStep(): void {
+    if (!this.#isOpen) return;
+    const working = this.#working;
+    const actors = [...this.#getActors().values()];
+    const timers = this.#timers.all.filter(({ event }) => event);
+    const [data, events] = working.seal([
+      actors.map(getData),
+      timers.map(({ event }) => event!),
+    ] as const);
+    this.#setTrees(working.isTree, data);
+    actors.forEach((actor, index) => {
       const input = this.#inputs.get(actor);
-      const hasInput = input !== undefined && snapshot.status === 'active';
-      replaceSnapshot(actor, hasInput ? { ...snapshot, input: preserve(input) } : snapshot);
-    }
-    for (const timer of timers) if (timer.event) timer.event = copyData(timer.event, copies);
-    for (const task of tasks)
-      Object.assign(task, preserve({ args: task.args, params: task.params }));
-    this.#moveOrigins(copies);
-    this.isOpen = false;
-    this.#working = new Map();
-    if (this.#captured.size > 0) this.#captured.clear();
-    if (this.#inputs.size > 0) this.#inputs.clear();
+      setData(actor, input === undefined ? data[index] : { ...data[index], input });
+    });
+    timers.forEach((timer, index) => (timer.event = events[index]!));
+    for (const actor of listEnded(working, new Set(actors)))
+      setData(actor, working.seal(getData(actor)));
+    this.#isOpen = false;
+    this.#working = new WorkingCopy();
+    this.#inputs = new Map();
   }
 
-  /** Copies the arguments of an action. The actions of a step share the objects that haven't changed. */
-  capture<T>(value: T): T {
-    const copies: Copies = new Map();
-    const result = copyData(value, copies, (part) => ifEqual(part, this.#captured.get(part)));
-    for (const [working, copy] of copies) {
-      this.#captured.set(working, copy);
-      this.#working.set(copy, working);
-    }
-    return result;
+  /** Ends the step before its result is serialized. */
+  prepareWrite(): void {
+    this.endStep();
+    if (this.#state.isShared) this.#state.data.written = this.#getSystemData();
   }
 
-  /** Remembers where the objects of a side effect came from. */
-  lend(copies: Copies): void {
-    for (const [current, copy] of copies) {
-      const origin = this.#origins.get(current) ?? { current };
-      this.#origins.set(current, origin);
-      originsByCopy.set(copy, origin);
-    }
+  /** Must be called after each commit that doesn't fail the actor. */
+  commit(): void {
+    if (this.#state.isShared) this.#state.data = { committed: this.#getSystemData() };
   }
 
-  /** Must be called between steps. The result includes what is lent until the next step starts. */
-  getLoans(actors: Iterable<SystemActor>): Loans {
-    const data = new Map(Array.from(actors, (actor) => [actor.sessionId, getData(actor)]));
-    return { origins: this.#origins, data };
-  }
-
-  /** Takes over the loans of a discarded system. The restored data has its objects in the same order. */
-  adopt({ origins, data }: Loans, actors: Iterable<SystemActor>): void {
-    if (origins.size === 0) return;
-    for (const actor of actors) {
-      const committed = listObjects(data.get(actor.sessionId));
-      for (const [index, current] of listObjects(getData(actor)).entries()) {
-        const origin = origins.get(committed[index] as object);
-        if (origin) this.#origins.set(current, Object.assign(origin, { current }));
+  /** Takes restored data as the originals, and as the successors of a discarded system's originals. */
+  restore(isTree: boolean): void {
+    const { data, successors } = this.#state;
+    const restored = this.#getSystemData();
+    this.#isOpen = false;
+    this.#setTrees(isTree, Array.from(this.#getActors().values(), getData));
+    for (const [key, value] of restored) {
+      for (const earlier of [data.committed, data.written]) {
+        const pairs: Copies = new Map();
+        if (!earlier || !isEqualData(earlier.get(key), value, pairs, true)) continue;
+        for (const [part, current] of pairs) {
+          const successor = Object.assign(successors.get(part) ?? {}, { current });
+          successors.set(part, successor).set(current, successor);
+        }
+        break;
       }
     }
   }
 
-  /** Copies an event for a step. An object that was lent and is unchanged gets its identity back. */
-  receive(event: AnyEventObject): AnyEventObject {
-    if (this.#origins.size === 0) return copyData(event);
-    return copyData(event, new Map(), (part) => {
-      const origin = originsByCopy.get(part);
-      const isOwn = origin && this.#origins.get(origin.current) === origin;
-      return isOwn ? ifEqual(part, origin.current) : undefined;
-    });
+  #setTrees(isTree: boolean, data: readonly { context?: unknown }[]): void {
+    this.trees = new Set(isTree ? data.map(({ context }) => context).filter(isObject) : []);
   }
 
-  #copySnapshot(actor: SystemActor, copies: Copies) {
-    const snapshot = getCurrentSnapshot(actor);
-    const { context, machine } = snapshot;
-    if (!this.hasTrees || !machine) return copyData(snapshot, copies);
-    const tree = copyTree(context, this.#origins.size > 0 ? copies : undefined);
-    return { ...snapshot, context: tree, output: copyData(snapshot.output, copies) };
-  }
-
-  #moveOrigins(copies: Copies): void {
-    if (this.#origins.size === 0) return;
-    const moved = new Map<object, Origin>();
-    for (const origin of this.#origins.values()) {
-      const current = copies.get(origin.current);
-      if (current) moved.set(current, Object.assign(origin, { current }));
+  #getSystemData(): SystemData {
+    const data = new Map<string, unknown>([['', this.#timers.all.map(({ event }) => event)]]);
+    for (const [sessionId, actor] of this.#getActors()) {
+      const { context, input, output } = getCurrentSnapshot(actor);
+      data.set(sessionId, [context, input, output]);
     }
-    this.#origins = moved;
+    return data;
   }
 }
 
-/** Copies an event that a side effect sends, so that later changes don't reach it. */
-export function copySentEvent(event: AnyEventObject): AnyEventObject {
-  const copies: Copies = new Map();
-  const result = copyData(event, copies);
-  for (const [part, copy] of copies) inheritOrigin(part, copy);
-  return result;
+/** Returns a system's own ref in place of one from a system that was discarded. */
+export const rebindActorRef = (part: object, actors: ReadonlyMap<string, object>) =>
+  isActor(part) ? actors.get(part.sessionId) : undefined;
+
+/** Returns the part of an actor's snapshot that user code can change. */
+function getData(actor: SystemActor) {
+  const snapshot = getCurrentSnapshot(actor);
+  return snapshot.machine ? { context: snapshot.context, output: snapshot.output } : snapshot;
 }
 
-/** Lets a copy of a side effect's object stand for the same object of the actor. */
-export function inheritOrigin(part: object, copy: object): void {
-  const origin = originsByCopy.get(part);
-  if (origin) originsByCopy.set(copy, origin);
+function setData(actor: SystemActor, data: object): void {
+  const snapshot = getCurrentSnapshot(actor);
+  replaceSnapshot(actor, snapshot.machine ? { ...snapshot, ...data } : data);
 }
 
-/** Lists the objects that a copy of a value would replace, in the order in which it would. */
-export function listObjects(value: unknown): object[] {
-  const copies: Copies = new Map();
-  copyData(value, copies);
-  return [...copies.keys()];
+/** Yields the stopped actors that only a ref leads to, including those that the caller's copying finds. */
+function* listEnded({ uncopied }: WorkingCopy, known: ReadonlySet<object>): Generator<SystemActor> {
+  for (const part of uncopied)
+    if (
+      isActor<SystemActor>(part) &&
+      isStopped(part) &&
+      !known.has(part) &&
+      getCurrentSnapshot(part)
+    )
+      yield part;
 }
-
-function getData(actor: SystemActor): unknown[] {
-  const { context, input } = getCurrentSnapshot(actor);
-  return [context, input];
-}
-
-const ifEqual = (part: object, other: object | undefined) =>
-  other && isEqualData(part, other) ? other : undefined;

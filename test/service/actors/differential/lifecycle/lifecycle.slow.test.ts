@@ -86,7 +86,7 @@ test(
 
 test.each<[string, Bug]>([
   ['runs the children of a failed actor', { isSuspended: () => false }],
-  ['shares its data with the machine', { copyData: (value) => value, copyTree: (value) => value }],
+  ['shares its data with the machine', { copyData: (value) => value }],
   ["doesn't rename the state of an ended child", { renamePastState: (value) => value }],
   [
     'discards an interrupted action',
