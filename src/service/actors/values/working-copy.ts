@@ -135,11 +135,11 @@ export class WorkingCopy {
       }
       if (count !== keys.length) entry.changedIn = number;
     } else {
-      const members = !original && isKnownConstant(part) ? undefined : listMembers(part);
-      const earlier = original && listMembers(original);
-      if (members?.length !== earlier?.length) entry.changedIn = number;
-      for (let index = 0; members && index < members.length; index++)
-        if (!Object.is(this.#visit(members[index]), earlier?.[index])) entry.changedIn = number;
+      const members = (!original && isKnownConstant(part) ? undefined : listMembers(part)) ?? [];
+      const earlier = (original && listMembers(original)) ?? [];
+      if (members.length !== earlier.length) entry.changedIn = number;
+      for (let index = 0; index < members.length; index++)
+        if (!Object.is(this.#visit(members[index]), earlier[index])) entry.changedIn = number;
     }
     const isUnchecked = !isSimple || (entry.isFromTree && entry.changedIn === number);
     if (isUnchecked && (hasSymbols || !isOrdinary(part))) this.isTree = false;

@@ -177,7 +177,7 @@ const incidents: Record<string, (orders: ActorHostFixture) => unknown> = {
 };
 
 /** A restart loses what a callback received. */
-const RECEIVING_ROUTES = ['a subscription', 'an emitted event', 'an event to a callback'];
+const RECEIVING_ROUTES = new Set(['a subscription', 'an emitted event', 'an event to a callback']);
 
 test.each(Object.entries(routes))(
   "an actor's object keeps its identity through %s",
@@ -191,7 +191,7 @@ test.each(Object.entries(routes))(
     const losses: string[] = [];
     for (const [content, createContent] of Object.entries(contents)) {
       for (const [incident, cause] of Object.entries(incidents)) {
-        if (incident === 'a restart' && RECEIVING_ROUTES.includes(route)) continue;
+        if (incident === 'a restart' && RECEIVING_ROUTES.has(route)) continue;
         shipping = createDeferred();
         const context = ({ self }: any) => {
           const items: object[] = [];
@@ -221,7 +221,7 @@ test.each(Object.entries(routes))(
 test.each<[string, (item: any) => unknown]>([
   ['a symbol key', (item) => (item[Symbol('seen')] = true)],
   ['a getter', (item) => Object.defineProperty(item, 'total', { get: () => 1, enumerable: true })],
-  ['a class', (item) => Object.setPrototypeOf(item, class Item {}.prototype)],
+  ['a class', (item) => Object.setPrototypeOf(item, ActorHostFixture.prototype)],
 ])('a step that gives a stored object %s in place is rejected', async (_, change) => {
   const actions = assign(({ context }: any) => (change(context.item), {}));
   const carts = new ActorHostFixture(
