@@ -39,7 +39,7 @@ const analyses = new WeakMap<AnyStateMachine, MachineMistakes & { parts: Machine
 export function findMachineMistakes(root: AnyStateMachine): MachineMistakes {
   let mistakes = mistakesByRoot.get(root);
   if (!mistakes) {
-    const all = listMachines(root, undefined, (machine) => analyze(machine).parts).map(analyze);
+    const all = listMachines(root, (machine) => analyze(machine).parts).map(analyze);
     const collect = (kind: keyof MachineMistakes) => [...new Set(all.flatMap((one) => one[kind]))];
     mistakes = { errors: collect('errors'), warnings: collect('warnings') };
     mistakesByRoot.set(root, mistakes);

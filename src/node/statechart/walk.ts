@@ -17,8 +17,6 @@ export interface MachinePart {
   name: string | undefined;
   /** `undefined` if `setup()` doesn't define the name. */
   implementation: unknown;
-  /** Whether the part is an argument of another part, such as an operand of `and()`. */
-  isArgument: boolean;
 }
 
 /** Returns a state and its descendants in document order. */
@@ -78,7 +76,7 @@ function addPart(
   const name = typeof type === 'string' ? type : undefined;
   const implementation = name === undefined ? reference : state.machine.implementations[kind][name];
   if (outer.includes(implementation)) return;
-  parts.push({ kind, state, name, implementation, isArgument: outer.length > 0 });
+  parts.push({ kind, state, name, implementation });
   for (const [argumentKind, argument] of listArguments(kind, implementation))
     addPart(parts, argumentKind, argument, state, [...outer, implementation]);
 }
@@ -97,22 +95,14 @@ function listArguments(kind: ImplementationKind, code: unknown): [Implementation
   ];
 }
 
-/**
- * Returns a machine and every machine that it declares in `setup()`, invokes, or spawns, recursively.
- *
- * @param shouldFollow selects the parts that count as children
- */
-export function listMachines(
-  root: AnyStateMachine,
-  shouldFollow = (_part: MachinePart) => true,
-  getParts = listParts,
-): AnyStateMachine[] {
+/** Returns a machine and every machine that it declares in `setup()`, invokes, or spawns, recursively. */
+export function listMachines(root: AnyStateMachine, getParts = listParts): AnyStateMachine[] {
   const found = new Set<AnyStateMachine>();
   const visit = (logic: unknown) => {
     if (!isStateMachine(logic) || found.has(logic)) return;
     found.add(logic);
     Object.values(logic.implementations.actors).forEach(visit);
-    for (const { implementation } of getParts(logic).filter(shouldFollow)) visit(implementation);
+    for (const { implementation } of getParts(logic)) visit(implementation);
   };
   visit(root);
   return [...found];
