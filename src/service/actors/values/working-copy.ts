@@ -62,7 +62,10 @@ export class WorkingCopy {
     } else if (Object.getPrototypeOf(value) === Object.prototype) {
       copy = { ...value };
       for (const key in value) if (isObject(value[key])) copy[key] = this.openTree(value[key]);
-    } else copy = new Date(Number(value));
+    } else {
+      // Fake timers can have replaced `Date` with a subclass.
+      copy = Object.setPrototypeOf(new Date(Number(value)), Object.getPrototypeOf(value));
+    }
     this.#track(copy, value, true);
     return copy;
   }
