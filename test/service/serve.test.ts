@@ -128,6 +128,18 @@ test('each log line starts with the machine name when serve() is called twice', 
   expect(logged.filter((line) => !/^(paper|cart): /.test(line))).toEqual([]);
 });
 
+test('serve() waits for a closing service of its data directory, and starts a new one', async () => {
+  const options = { dataDir: join(directory, 'closing'), ...quiet };
+  const first = await serve(cart, options);
+  await first.send('42', { type: 'add', item: 'tea' });
+  const closed = first.close();
+  const [second, third] = await Promise.all([serve(cart, options), serve(cart, options)]);
+  await closed;
+  expect([second === first, second === third]).toEqual([false, true]);
+  expect((await second.get('42')).context.items).toEqual(['tea']);
+  await second.close();
+});
+
 test('close() waits for all requests in flight', async () => {
   const carts = await serve(cart, { ...quiet, timeoutMs: 10_000 });
   const ids = Array.from({ length: 110 }, (_, index) => String(index));
