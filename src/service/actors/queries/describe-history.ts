@@ -1,5 +1,4 @@
-import { type AnyEventObject, type AnyStateMachine, initialTransition } from 'xstate';
-import { toTakenTransition } from '../../../node/statechart/taken-transition.ts';
+import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import type { Json } from '../../../node/wire/json/json-value.ts';
 import { decodeSentEvent } from '../state/delivery.ts';
 import { toActorDetails, toDisplayJson } from './actor-view.ts';
@@ -9,12 +8,8 @@ import {
   CHILD_ID_KEY,
   copyEvent,
   type ActorHistoryEvent,
-  TIMER_FIRED,
   withVisibleType,
 } from '../system/history-events.ts';
-import { runAtTime } from '../system/deterministic.ts';
-import { replayTransitions } from '../history/replay-transitions.ts';
-import type { PersistedActorSnapshot } from '../state/system-actor.ts';
 import { getBehaviorDigest } from '../history/behavior-digest.ts';
 import type { HistoryRecord } from '../history/history-store.ts';
 import { maskEmitted } from '../history/mask-emitted.ts';
@@ -58,8 +53,7 @@ export function maskHistoryRecord(machine: AnyStateMachine, record: HistoryRecor
 /**
  * Converts stored history records to the history that clients receive.
  *
- * @param records the records, oldest first. A record beyond `limit` only supplies the state before
- *   the first returned entry.
+ * @param records the records, oldest first
  * @param limit the maximum number of entries
  * @param since only entries with a higher actor version are returned
  */
@@ -70,25 +64,15 @@ export function describeHistory(
   since = 0,
 ): ActorHistory {
   const excessCount = Math.max(0, records.length - limit);
-  // XState caches transitions by event type for as long as a machine exists, and senders choose the
-  // types that a wildcard matches.
-  let disposableMachine: AnyStateMachine | undefined;
   const entries = records.flatMap((record, index): HistoryEntry[] => {
     const { actor, emitted, from, sent } = record;
     if (index < excessCount || actor.version <= since) return [];
-    const { events, digest, taken } = parseEvents(machine, record);
-    const isSameMachine = digest === undefined || digest === getBehaviorDigest(machine);
-    const getTransitions = () => {
-      if (taken) return decodeTransitions(machine, taken);
-      const before = records[index - 1]?.actor.text;
-      disposableMachine ??= machine.provide({});
-      return findTransitions(disposableMachine, before, events, actor.changedAt);
-    };
+    const { events, digest, taken = [] } = parseEvents(machine, record);
     return [
       {
         ...toActorDetails(machine, actor),
         events: toDisplayJson(events.map(formatEvent)) as unknown as HistoryEntry['events'],
-        transitions: isSameMachine ? getTransitions() : [],
+        transitions: digest === getBehaviorDigest(machine) ? decodeTransitions(machine, taken) : [],
         ...(emitted !== undefined && { emitted: emitted as Json[] }),
         ...(from && { from: formatSender(from) }),
         ...(sent && { sent: sent.map(formatSentEvent) }),
@@ -120,38 +104,4 @@ function formatEvent(event: ActorHistoryEvent) {
   };
 }
 
-/** Event types that only appear in the history. Replaying one would wrongly trigger a `*` transition. */
-const markers = new Set([TIMER_FIRED, 'maelstate.migrate', 'maelstate.retry']);
-
 const isInitEvent = (event?: AnyEventObject) => event?.type === 'xstate.init';
-
-/**
- * Replays the events of an entry that has no recorded transitions. Returns an empty list if the
- * previous state is unknown or the replay fails.
- */
-function findTransitions(
-  machine: AnyStateMachine,
-  before: string | undefined,
-  events: readonly AnyEventObject[],
-  time = 0,
-): HistoryEntry['transitions'] {
-  const [first, ...laterEvents] = events;
-  const isNew = isInitEvent(first);
-  if (before === undefined && !isNew) return [];
-  try {
-    return runAtTime(time, () => {
-      const [initial] = isNew ? initialTransition(machine, first?.['input']) : [];
-      const snapshot = initial
-        ? machine.getPersistedSnapshot(initial)
-        : deserializeActorState(machine, before as string).snapshot;
-      const rootEvents = (isNew ? laterEvents : events).filter(
-        (event) => event[CHILD_ID_KEY] === undefined && !markers.has(event.type),
-      );
-      return replayTransitions(machine, snapshot as PersistedActorSnapshot, rootEvents).map(
-        toTakenTransition,
-      );
-    });
-  } catch {
-    return [];
-  }
-}

@@ -1,19 +1,20 @@
-import { afterEach, expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { startActors } from 'maelstate/testing';
-import { and, assign, createMachine, enqueueActions, fromPromise, raise, sendTo } from 'xstate';
+import {
+  and,
+  type AnyStateMachine,
+  assign,
+  createMachine,
+  enqueueActions,
+  fromPromise,
+  initialTransition,
+  raise,
+  sendTo,
+} from 'xstate';
 import { draw, seeded } from '../../../../src/node/api/random.ts';
 import { describeHistory } from '../../../../src/service/actors/queries/describe-history.ts';
 import type { HistoryRecord } from '../../../../src/service/actors/history/history-store.ts';
-import { RaftBackend } from '../../../../src/service/actors/raft/raft-backend.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
-
-afterEach(() => void jest.restoreAllMocks());
-
-/** Converts a record to the format of releases that recorded no transitions. */
-const toOldRecord = (record: HistoryRecord) => ({
-  ...record,
-  events: record.events.replace('"taken"', '"unused"'),
-});
 
 test('the digest and the transition positions of a stored entry never change', async () => {
   const config = {
@@ -78,7 +79,10 @@ test.each([
 });
 
 /** Runs a random machine, and returns how often its functions were called by the reads that follow. */
-async function countCallsOfReads(seed: number): Promise<number> {
+async function countCallsOfReads(
+  seed: number,
+  read?: (machine: AnyStateMachine) => unknown,
+): Promise<number> {
   let random = seeded(seed);
   const pick = <T>(...items: T[]): T => {
     const { value: fraction, random: next } = draw(random);
@@ -120,7 +124,8 @@ async function countCallsOfReads(seed: number): Promise<number> {
     initial: 'a',
     states: { a: state(), b: state(), c: state(), end: { type: 'final', entry: spy() } },
   };
-  const actors = startActors(createMachine(config as never, { delays: { soon: spy(3_600_000) } }));
+  const machine = createMachine(config as never, { delays: { soon: spy(3_600_000) } });
+  const actors = startActors(machine);
   await actors.start('1');
   for (let step = 0; step < 6; step++)
     await (pick(true, false)
@@ -129,6 +134,7 @@ async function countCallsOfReads(seed: number): Promise<number> {
   await actors.pass(10);
   if (pick(true, false)) await actors.restart();
   calls = 0;
+  read?.(machine);
   await actors.get('1');
   for (const filter of [{}, { tag: 'open' }, { state: 'a' }, { context: { customer: 'ann' } }])
     for await (const { id } of actors.list(filter)) await actors.history(id);
@@ -140,31 +146,18 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
   async (seed) => expect(await countCallsOfReads(seed)).toBe(0),
 );
 
-test('counting the calls of reads detects a history that is replayed', async () => {
-  const { readHistory } = RaftBackend.prototype;
-  jest.spyOn(RaftBackend.prototype, 'readHistory').mockImplementation(async function (
-    this: RaftBackend,
-    ...args
-  ) {
-    return (await readHistory.apply(this, args)).map(toOldRecord);
-  });
-  expect(await countCallsOfReads(1)).toBeGreaterThan(0);
+test('counting the calls of reads detects a read that runs the machine', async () => {
+  expect(await countCallsOfReads(1, initialTransition)).toBeGreaterThan(0);
 });
 
-test('an entry of an earlier release is replayed at its time, with real randomness', async () => {
-  const drawn = new Set<unknown>();
-  const guard = () => {
-    drawn.add(Math.random()).add(crypto.getRandomValues(new BigUint64Array(1))[0]);
-    return drawn.size === 2 || Date.now() === 0;
-  };
-  const states = { a: { on: { go: { guard, target: 'b' } } }, b: {} };
+test('an entry without recorded transitions keeps its events and its state', async () => {
+  const states = { a: { on: { go: 'b' } }, b: {} };
   const fixture = new ActorHostFixture(createMachine({ initial: 'a', states }));
   await fixture.send('1', { type: 'go' });
-  const records = fixture.changes.map(({ actor, happened }) =>
-    toOldRecord({ actor, events: happened } as HistoryRecord),
-  );
-  for (const size of [4, 6]) {
-    const { entries } = describeHistory(fixture.machine, records, 10);
-    expect([entries[0]?.transitions[0]?.targets, drawn.size]).toEqual([['b'], size]);
-  }
+  const records = fixture.changes.map(({ actor, happened = '' }) => {
+    return { actor, events: happened.replace('"taken"', '"unused"') } as HistoryRecord;
+  });
+  expect(describeHistory(fixture.machine, records, 10).entries).toMatchObject([
+    { value: 'b', events: [{ type: 'xstate.init' }, { type: 'go' }], transitions: [] },
+  ]);
 });
