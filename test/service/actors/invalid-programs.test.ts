@@ -25,6 +25,12 @@ test.each([
   await expect(serve(order, options)).rejects.toThrow(text);
 });
 
+test('a machine with a version prevents startup without its module', async () => {
+  const machine = createMachine({ id: 'order', version: '2' });
+  for (const source of [machine, { order: machine }])
+    await expect(serve(source as never)).rejects.toThrow('Pass the whole module');
+});
+
 const defaults = { input: '' };
 
 test.each<[(args: any) => object, boolean]>([

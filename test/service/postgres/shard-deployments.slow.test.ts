@@ -69,9 +69,9 @@ describeOnPostgres('a rolling deployment with shards', () => {
 
   /** Starts both definitions, and sends one transfer from the later one to the earlier one. */
   async function startDeployment(earlier: object, later: object) {
-    const old = await start(earlier, SHARDS);
+    const old = await start({ default: earlier }, SHARDS);
     await old.start(receiver);
-    const next = await start(later, SHARDS);
+    const next = await start({ default: later }, SHARDS);
     await expectShares([old, next], [1, 1]);
     await next.send(sender, { type: 'transfer', to: receiver });
     await expectUndelivered(old, WAITING);
@@ -118,7 +118,7 @@ describeOnPostgres('a rolling deployment with shards', () => {
       (event) => Number(event.amount),
       '1',
     );
-    const restored = await start(edited, { ...SHARDS, timeoutMs: 30_000 });
+    const restored = await start({ default: edited }, { ...SHARDS, timeoutMs: 30_000 });
     await expectUndelivered(restored, WAITING);
     await skipRollbackDelay('2');
     await expectUndelivered(restored, ROLLED_BACK);

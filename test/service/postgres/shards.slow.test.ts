@@ -185,7 +185,7 @@ describeOnPostgres('a machine with shards', () => {
         states: { [state]: {} },
         on: { add: { actions: assign({ balance: ({ context }) => context.balance + 1 }) } },
       });
-    const services = await startThree(createVersion('1', 'open'));
+    const services = await startThree({ default: createVersion('1', 'open') });
     for (const id of ids) await services[0].send(id, { type: 'add' });
     const migrate = { 2: ({ context }: any) => ({ context: { balance: 100 * context.balance } }) };
     const next = { default: createVersion('2', 'active'), renamed: { open: 'active' }, migrate };

@@ -16,7 +16,7 @@ describeOnPostgres('the timer of a waiting actor', () => {
     };
     const create = (version: string) =>
       createMachine({ id: 'plan', version, context: {}, initial: 'trial', states } as never);
-    const first = await postgres.start(create('1'));
+    const first = await postgres.start({ default: create('1') });
     await first.start('a');
     await first.close();
     const convert = () => {

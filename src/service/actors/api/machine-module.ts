@@ -18,14 +18,12 @@ export type Migrate<M extends AnyStateMachine = AnyStateMachine> = (actor: {
   value: StateValue;
   /** The context as persisted by the previous version. */
   context: any;
-  /**
-   * The `version` of the machine that last ran the actor, or the later version whose context that
-   * machine ran without converting it. If several steps run, the others get the version that the
-   * actor has reached.
-   */
+  /** The machine `version` whose format the context has. */
   version: string | undefined;
   /** Copies of the running children at every depth, parents first. The property isn't enumerable. */
   children?: RunningChild[];
+  /** Copies of the arguments with which unfinished actions restart. The property isn't enumerable. */
+  actions?: UnfinishedAction[];
 }) => MigrationResult<M> | undefined;
 
 /**
@@ -53,6 +51,18 @@ type RunningChild = {
   context?: any;
 };
 
+/** An interrupted or failed action, as a migration step sees it. */
+type UnfinishedAction = {
+  id: string;
+  /** The `sessionId` of the machine that runs the action, unless that is the root. */
+  parent?: string | undefined;
+  /** The name in `setup({ actions })`, if the action has one. */
+  type?: string | undefined;
+  context: any;
+  event: any;
+  params: any;
+};
+
 /** The changes that a migration step applies to an actor. */
 interface MigrationResult<M extends AnyStateMachine> {
   /**
@@ -65,9 +75,15 @@ interface MigrationResult<M extends AnyStateMachine> {
    * are preserved.
    */
   renamed?: StateValueFrom<M>;
+  /**
+   * The new context. If it changes or removes a property, also return `children` and `actions`,
+   * which can be empty. Otherwise, an actor with such work waits.
+   */
   context?: ContextFrom<M>;
   /** Items of the step's `children` with a new `input` or `context`. Omitted children are unchanged. */
   children?: Pick<RunningChild, 'sessionId' | 'input' | 'context'>[] | undefined;
+  /** Items of the step's `actions` with a new `context`, `event`, or `params`. Omitted actions are unchanged. */
+  actions?: UnfinishedAction[] | undefined;
 }
 
 /**
@@ -106,7 +122,7 @@ export type Renamed = Record<string, string | null>;
 /** The optional named exports of a machine module. */
 export interface MachineModule {
   renamed?: Renamed;
-  migrate?: Migrate | MigrationSteps;
+  migrate?: MigrationSteps | undefined;
   /** How actors are created: only by `PUT` or `client.start()`, or also by their first event. Events create actors by default, unless the machine reads its input. */
   createOn?: 'PUT' | 'event';
   samples?: Samples;

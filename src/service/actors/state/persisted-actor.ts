@@ -78,9 +78,11 @@ export interface PersistedActor {
   promises?: StartRecord | undefined;
   /** For a failed actor, the last state before the failure. A retry resumes from it. */
   before?: PersistedActor | undefined;
-  /** The machine versions that ran the actor, earliest first. Absent if that is only `machineVersion`. */
+  /** The version whose format the actor has, if it has no `steps` and another version has run it. */
+  formatVersion?: string | undefined;
+  /** What the `migrate` functions of earlier releases did to the actor, earliest version first. It is only read. */
   lineage?: readonly LineageEntry[] | undefined;
-  /** The keys of the `MigrationSteps` that an active actor's data has, if its module has such a table. */
+  /** The keys of the `MigrationSteps` that a resumable actor's data has, if its module has such a table. */
   steps?: readonly string[] | undefined;
   /** The recent restarts of the actor's work, oldest first. See `CrashLoopGuard`. */
   restarts?: readonly Restart[] | undefined;
@@ -90,8 +92,16 @@ export interface PersistedActor {
   text: string;
 }
 
-/** Digests of code by config path. `shape` ignores generated names, and is empty unless it is unique in its state. */
-export type InlineCode = readonly (readonly [path: string, code: string, shape: string])[];
+/**
+ * Digests of code by config path. `shape` ignores generated names, and is empty unless it is unique in
+ * its state. For `branch`, see `twins.ts`.
+ */
+export type InlineCode = readonly (readonly [
+  path: string,
+  code: string,
+  shape: string,
+  branch?: string,
+])[];
 
 /** The stored due time of an actor that a new owner must wake immediately. */
 export const WAKE_ON_TAKEOVER = 0;
@@ -100,15 +110,19 @@ export const WAKE_ON_TAKEOVER = 0;
 export const hasRunningWork = (actor: PersistedActor | undefined): boolean =>
   actor?.dueAt === WAKE_ON_TAKEOVER;
 
+/** Returns whether user code can still get an actor's data, which must then be migrated. */
+export const isResumable = (actor: PersistedActor): boolean =>
+  actor.status === 'active' || hasRunningWork(actor);
+
 /** One machine version in an actor's lineage. */
-export interface LineageEntry {
+interface LineageEntry {
   /** The machine's `version`, or an empty string if it has none. */
   version: string;
-  /** What this version's `migrate` hook changed. */
+  /** What this version's function changed. */
   changed?: 'context' | 'state';
-  /** Whether the context originates in this version, so that its hook must not convert it. */
+  /** Whether the context originates in this version. */
   isNative?: true;
-  /** The digest of the context, if this version's hook returned an equal copy of it. */
+  /** The digest of the context, if this version's function returned an equal copy of it. */
   copied?: string;
 }
 
@@ -332,18 +346,17 @@ function restoreMachineSnapshot(machine: AnyStateMachine, fields: MachineSnapsho
 /** Takes the place of a stored snapshot's machine if a deployment has removed it. */
 const REMOVED_MACHINE: AnyStateMachine = /* @__PURE__ */ createMachine({});
 
-/** Yields a stopped placeholder with the last state and context of each running descendant. */
-export function* createStoppedDescendants(parent: PersistedActorSnapshot): Generator<AnyActor> {
-  for (const [key, { snapshot }] of Object.entries(parent.children ?? {})) {
-    const { id = key, sessionId, status, value, context } = snapshot;
-    if (status !== 'active') continue;
-    const actor = createStoppedActor(id, sessionId);
+/** Returns the entries of `ended` that keep the last state and context of each running descendant. */
+export function listStoppedDescendants(
+  parent: PersistedActorSnapshot,
+): [sessionId: string, { snapshot: unknown }][] {
+  return Object.values(parent.children ?? {}).flatMap(({ snapshot }) => {
+    const { sessionId, status, value, context } = snapshot;
+    if (status !== 'active') return [];
     const fields = { status: 'stopped', value, context } as MachineSnapshotFields;
     const last = value === undefined ? fields : restoreMachineSnapshot(REMOVED_MACHINE, fields);
-    attachStoppedActor(actor, undefined, last);
-    yield actor;
-    yield* createStoppedDescendants(snapshot);
-  }
+    return [[sessionId, { snapshot: last }], ...listStoppedDescendants(snapshot)];
+  });
 }
 
 /**

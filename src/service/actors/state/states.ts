@@ -67,6 +67,15 @@ export const ignoreErrorWait = <Actor extends { waits?: string | undefined }>(
   actor: Actor,
 ): Actor => (isWaitingAfterError(actor) ? { ...actor, waits: undefined } : actor);
 
+/** @throws Error if the machine doesn't define a state that an actor is to enter */
+export function assertHasState(machine: AnyStateMachine, value: StateValue): void {
+  if (getStateTags(machine, value)) return;
+  const stateKeys = Object.keys(machine.root.states).join(', ');
+  throw new Error(
+    `Cannot resume in state ${JSON.stringify(value)} because the machine doesn't define it. Top-level states: ${stateKeys}.`,
+  );
+}
+
 /** The fields of a state node config that determine its initial state. */
 interface StateConfig {
   type?: string;
@@ -80,12 +89,7 @@ export function withInitialState(
   value: StateValue,
   context: unknown,
 ): AnyStateMachine {
-  if (!getStateTags(machine, value)) {
-    const stateKeys = Object.keys(machine.root.states).join(', ');
-    throw new Error(
-      `Cannot resume in state ${JSON.stringify(value)} because the machine doesn't define it. Top-level states: ${stateKeys}.`,
-    );
-  }
+  assertHasState(machine, value);
   const config = { ...setInitialState(machine.config as StateConfig, value), context };
   const copy = createMachine(config as never, machine.implementations as never) as AnyStateMachine;
   shareConfigPaths(machine, copy);

@@ -1,4 +1,4 @@
-import { type AnyStateNode, raise } from 'xstate';
+import { type AnyStateNode, raise, type StateValue } from 'xstate';
 import { toEscapedName } from '../../../node/statechart/paths.ts';
 import { listStates } from '../../../node/statechart/walk.ts';
 import {
@@ -9,11 +9,11 @@ import {
 import { getActiveStateNodes } from '../../../node/xstate/internals.ts';
 import type { SystemActor } from '../state/system-actor.ts';
 
-/**
- * The work that remains for one actor after its snapshot is migrated. States are identified by
- * their escaped names.
- */
-export interface PendingStateEntry {
+/** The work that remains for one actor after its snapshot is migrated. `target` is a step's `value`. */
+export type PendingStateEntry = AddedStates | { target: StateValue };
+
+/** States are identified by their escaped names. */
+interface AddedStates {
   /** The states that the actor has already entered. Their entry actions must not run again. */
   enteredStates: ReadonlySet<string>;
   /** The completed states whose done event has not been raised yet. */
@@ -24,7 +24,9 @@ export interface PendingStateEntry {
  * Enters the states that a migration added, which runs their entry actions and starts their
  * invocations and timers. Then takes any enabled eventless transitions.
  */
-export function enterStates(actor: SystemActor, { enteredStates, done }: PendingStateEntry): void {
+export function enterStates(actor: SystemActor, pending: PendingStateEntry): void {
+  if ('target' in pending) return enterFromOutside(actor, pending.target);
+  const { enteredStates, done } = pending;
   const snapshot = actor.getSnapshot();
   const nodes = getActiveStateNodes(snapshot).toSorted((a, b) => a.order - b.order);
   const isEntered = ({ path }: AnyStateNode) => enteredStates.has(toEscapedName(path));
@@ -50,6 +52,21 @@ export function enterStates(actor: SystemActor, { enteredStates, done }: Pending
   };
   visit(snapshot.machine.root);
   forceTransitions(actor, active, transitions);
+}
+
+/** Enters the root and a state, as if the machine started there. No state is exited. */
+function enterFromOutside(actor: SystemActor, value: StateValue): void {
+  const root: AnyStateNode = actor.getSnapshot().machine.root;
+  const { order, entry, invoke } = root;
+  const transition = { source: root, target: listTargets(root, value) };
+  forceTransitions(actor, [root], [enterTemporaryState({ order, entry, invoke }), transition]);
+}
+
+/** Returns the deepest states that a value names. */
+function listTargets(node: AnyStateNode, value: StateValue = {}): AnyStateNode[] {
+  const entries = Object.entries(typeof value === 'string' ? { [value]: {} } : value);
+  if (entries.length === 0) return [node];
+  return entries.flatMap(([key, inner]) => listTargets(node.states[key] as AnyStateNode, inner));
 }
 
 /** Returns a transition that completes a state after all of its descendants have been entered. */

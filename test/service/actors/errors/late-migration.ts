@@ -5,14 +5,12 @@ import { serve } from 'maelstate/service';
 import { createMachine } from 'xstate';
 
 const options = { ...(JSON.parse(process.argv[2]!) as object), log() {}, totalTimeoutMs: 60_000 };
-const first = await serve(
-  createMachine({
-    id: 'order',
-    version: '1',
-    context: ({ input }) => ({ isCorrupt: input === true }),
-  }),
-  options,
-);
+const order = createMachine({
+  id: 'order',
+  version: '1',
+  context: ({ input }) => ({ isCorrupt: input === true }),
+});
+const first = await serve({ default: order }, options);
 const ACTORS = 1006;
 await Promise.all(
   Array.from({ length: ACTORS }, (_, index) => first.start(`${1000 + index}`, index < 5)),

@@ -74,6 +74,41 @@ test('a migration enters random new regions and child states as a transition doe
   }
 });
 
+/** Returns the keys of a random descendant, which can be a history state. */
+function pickPath(random: SeededRandom, { states }: any): string[] {
+  const key = random.pick(Object.keys(states));
+  const goesOn = states[key].states && random.pick([true, true, false]);
+  return [key, ...(goesOn ? pickPath(random, states[key]) : [])];
+}
+
+test("a step's value enters a random state as a transition does in XState", async () => {
+  for (let seed = 1; seed <= runs(40); seed++) {
+    const random = new SeededRandom(seed);
+    const states = { a: generateState(random, 'a'), b: generateState(random, 'b') };
+    const path = ['open', ...pickPath(random, { states })];
+    const open = { states, ...(seed % 2 ? { type: 'parallel' } : { initial: 'a' }) };
+    const config = (start: object) => ({ initial: 'new', states: { new: start, open } });
+    const always = path.map((key) => key.replaceAll('.', '\\.')).join('.');
+    const { value, context } = createActor(define(config({ always })))
+      .start()
+      .getSnapshot();
+    const steps = { 2: () => ({ value: xstate.pathToStateValue(path) }) };
+    const migrated = await migrate(config({}), { ...config({}), version: '2' }, { migrate: steps });
+    expect([seed, migrated.value, migrated.context]).toEqual([seed, value, context]);
+  }
+});
+
+test("a step's value reruns the root's entry but no exit, and can finish the actor", async () => {
+  const states = { open: { exit: note('exit') }, end: { type: 'final' } };
+  const config = { initial: 'open', entry: note('root'), states, output: 'sent' };
+  const steps = { 2: () => ({ value: 'end' }) };
+  expect(await migrate(config, { ...config, version: '2' }, { migrate: steps })).toMatchObject({
+    status: 'done',
+    output: 'sent',
+    context: { trace: ['root', 'root'] },
+  });
+});
+
 const final = { type: 'final' };
 const finished = { initial: 'end', states: { end: final } };
 

@@ -56,7 +56,7 @@ async function startAndUpgrade(migrate?: Migrate) {
   await fixture.start('42');
   const next = createNext();
   fixture.machine = next.machine;
-  fixture.module = { ...(migrate && { migrate }) };
+  fixture.module = { ...(migrate && { migrate: { 2: migrate } }) };
   fixture.restart();
   await flushPromises();
   return { fixture, ...next };
@@ -110,10 +110,7 @@ test('an actor in a removed state is listed as waiting and resumes after a rollb
     ),
   ]);
   expect(fixture.logs[0]).toContain('If you call serve(), pass it the whole module');
-  const { fixture: other } = await startAndUpgrade(() => undefined);
-  expect(other.logs[0]).toContain(
-    "make migrate return a state or add export const renamed = { 'paying': 'checkout' }",
-  );
+  expect(fixture.logs[0]).toContain("export const renamed = { 'paying': 'checkout' }");
   await expect(fixture.send('42', { type: 'checkout' })).rejects.toThrow(
     'Waiting for a machine version',
   );
@@ -184,7 +181,7 @@ test('migrate can change the context without interrupting promises and timers', 
     expect(version).toBe('1');
     return { context: { notes: ['old'], ...context } };
   };
-  fixture.module = { migrate };
+  fixture.module = { migrate: { 2: migrate } };
   fixture.restart();
   await flushPromises();
   const context = { items: 2, notes: ['old'] };
@@ -316,12 +313,13 @@ test('a context that holds a snapshot of a removed state does not stop other act
   );
 });
 
-test('a numeric version reaches the hook as a number, and equals its string', async () => {
+test('a numeric version reaches a step as a number, and equals its string', async () => {
   const create = (version: unknown) => createOrder({ version, context: { seen: [] } });
   const migrate: Migrate = ({ version, context }) => ({
     context: { seen: [...context.seen, version] },
   });
   const fixture = await startWith(create(9));
-  for (const version of [10, '10']) await deploy(fixture, create(version), { migrate });
+  for (const version of [10, '10'])
+    await deploy(fixture, create(version), { migrate: { 10: migrate } });
   expect(await fixture.send('1', { type: 'any' })).toMatchObject({ context: { seen: [9] } });
 });

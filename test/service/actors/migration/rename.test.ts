@@ -7,7 +7,6 @@ import {
   setup,
   type StateValue,
 } from 'xstate';
-import type { Migrate } from '../../../../src/service/actors/api/machine-module.ts';
 import {
   ActorHostFixture,
   createDeferred,
@@ -53,14 +52,15 @@ const createSubscription = ({ charge }: Provider, name: string) =>
     },
   });
 
-/** Restarts with a new machine and a `migrate` hook that renames the current state. */
+/** Restarts with a new machine, and adds a step that renames the current state. */
 async function upgrade(
   fixture: ActorHostFixture,
   machine: AnyStateMachine,
   renamed: StateValue,
+  key = 2,
 ): Promise<void> {
   fixture.machine = machine;
-  fixture.module = { migrate: (() => ({ renamed })) as Migrate };
+  fixture.module = { migrate: { ...fixture.module.migrate, [key]: () => ({ renamed }) } };
   fixture.restart();
   await flushPromises();
 }
@@ -75,8 +75,8 @@ test('a renamed state keeps its timers and promise sessionIds and does not rerun
   const [first, second, ...restarted] = provider.keys;
   expect(restarted).toEqual([first, second]);
 
-  // Roll back.
-  await upgrade(fixture, createSubscription(provider, 'booked'), 'booked');
+  // Rename it back.
+  await upgrade(fixture, createSubscription(provider, 'booked'), 'booked', 3);
   expect(provider.keys.slice(4)).toEqual([first, second]);
   await fixture.pass(DAY_MS - 1);
   expect(fixture.view('42')).toMatchObject({ value: 'booked', context: { entered: 1 } });
@@ -191,7 +191,7 @@ test('a pending entry action runs after its state is renamed', async () => {
   // Crash right after the transition is persisted, and restart with the new machine.
   fixture.crashAfterNextWrite();
   fixture.machine = create('charging');
-  fixture.module = { migrate: () => ({ renamed: 'charging' }) };
+  fixture.module = { migrate: { 2: () => ({ renamed: 'charging' }) } };
   void fixture.host.serve({ type: 'send', id: '42', event: { type: 'checkout' } });
   await flushPromises();
   await fixture.pass(0);

@@ -1,4 +1,4 @@
-import { hasLowerNumber } from '../../migration/hook/lineage.ts';
+import { hasLowerNumber } from '../../migration/versions/version-number.ts';
 import type { Definition } from '../../store/deliveries.ts';
 
 /*

@@ -1,9 +1,7 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
 import type { ActorCommand } from '../../requests/actor-requests.ts';
 import { assertNoLostActions } from '../../migration/discards.ts';
-import { getFormatWarning } from '../../migration/hook/lineage.ts';
-import { describeSkippedSteps } from '../../migration/hook/steps.ts';
-import { createLineage, migrateActor, prepareActorRetry } from '../../migration/migrate.ts';
+import { migrateActor, prepareActorRetry } from '../../migration/migrate.ts';
 import { decodePayload } from '../../values/serialization.ts';
 import { ActorSystem } from '../../system/actor-system.ts';
 import type { PersistedActor } from '../../state/persisted-actor.ts';
@@ -13,13 +11,10 @@ import type { TimerContexts } from '../../system/effects/timer-scheduler.ts';
 import type { HostEnvironment } from '../environment/host-environment.ts';
 import { logRateLimited } from '../environment/rate-limited-log.ts';
 
-const SKIPPED_STEP_ADVICE =
-  'If that version ran without its migrate export, for example because serve() got the machine instead of its module, the actor was never converted.';
-
 /** Creates the system of a new actor. It counts as changed only if a `start` command creates it. */
 export function createSystem(
   host: ActorSystemHost,
-  { machine, module, now }: HostEnvironment,
+  { machine, now }: HostEnvironment,
   start: Extract<ActorCommand, { type: 'start' }> | undefined,
 ): ActorSystem {
   const system = ActorSystem.create(
@@ -28,7 +23,6 @@ export function createSystem(
     start?.hasJournal,
   );
   system.hasChanged = start !== undefined;
-  system.lineage = createLineage(machine, module);
   return system;
 }
 
@@ -55,27 +49,16 @@ export function restoreSystem(
     timerContexts,
   }: { isRetried?: boolean; timerContexts?: TimerContexts | undefined },
 ): ActorSystem {
-  const warn = (text: string) => logRateLimited({ logActor, now }, host.id, text, 'warning');
-  const onDiscard = (description: string) => warn(`Discarding ${description}`);
+  const onDiscard = (description: string) =>
+    logRateLimited({ logActor, now }, host.id, `Discarding ${description}`, 'warning');
   const target = { name, machine, module, charts: state().charts, onDiscard };
   const next = isRetried ? prepareActorRetry(stored, target) : migrateActor(stored, target);
-  const isUnchanged = !next.restart && next.persistedActor === stored;
-  let system: ActorSystem;
-  if (next.restart) {
-    const restartHost = { ...host, machine: next.restart.machine };
-    system = ActorSystem.restart(restartHost, next.restart.system, now());
-  } else {
-    system = ActorSystem.restore(host, next.persistedActor, isUnchanged ? timerContexts : []);
-    if (next.entering) system.enter(now(), next.entering);
-  }
+  const isUnchanged = next.persistedActor === stored;
+  const system = ActorSystem.restore(host, next.persistedActor, isUnchanged ? timerContexts : []);
+  if (next.entering) system.enter(now(), next.entering);
   // A retry resumes from the record before the failure, if there is one.
   const resumed = isRetried ? (stored.before ?? stored) : stored;
   assertNoLostActions(machine, resumed, system.lostTaskIds);
-  const formatWarning = getFormatWarning(machine, resumed, next.lineage);
-  if (formatWarning) warn(formatWarning);
-  for (const step of describeSkippedSteps(resumed, module, next.steps))
-    warn(`${step}. ${SKIPPED_STEP_ADVICE}`);
-  system.lineage = next.lineage;
   if (isUnchanged) return system;
   system.hasChanged = true;
   // Record only this event in the history, even if a state was reentered.

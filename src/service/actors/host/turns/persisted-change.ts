@@ -2,7 +2,7 @@ import { maskEmitted } from '../../history/mask-emitted.ts';
 import { maskRecordedErrors } from '../../masking/mask-errors.ts';
 import { encodeTransitions } from '../../history/recorded-transitions.ts';
 import { serializeHistoryEvents } from '../../history/serialize-events.ts';
-import { listSteps } from '../../migration/hook/steps.ts';
+import { recordFormat } from '../../migration/steps/step-table.ts';
 import { describeInlineCode } from '../../migration/snapshot/inline-code.ts';
 import { toDisplayJson } from '../../queries/actor-view.ts';
 import type { ActorSystem } from '../../system/actor-system.ts';
@@ -37,11 +37,9 @@ export function buildPersistedChange(
     beganAt,
     changedAt: timestamp,
     chart,
-    ...(system.lineage && { lineage: system.lineage }),
     ...system.serialize(chart !== undefined),
   };
-  const steps = listSteps(module);
-  if (steps && actor.status === 'active') actor.steps = steps;
+  recordFormat(actor, before, module);
   const inline = describeInlineCode(machine, system.configPaths);
   if (inline.length > 0) actor.inline = inline;
   if (before?.restarts && keepsRestarts(before, actor, timestamp)) actor.restarts = before.restarts;

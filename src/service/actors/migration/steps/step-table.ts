@@ -1,25 +1,21 @@
 import type { AnyStateMachine } from 'xstate';
-import { isInState } from '../../../../node/statechart/paths.ts';
 import { InvalidExportError } from '../../../../node/wire/usage-error.ts';
-import { getErrorMessage } from '../../masking/describe-error.ts';
 import type { MachineModule, Migrate, MigrationSteps } from '../../api/machine-module.ts';
-import type { PersistedActor } from '../../state/persisted-actor.ts';
+import { isResumable, type PersistedActor } from '../../state/persisted-actor.ts';
 import { MigrationBlockedError } from '../../system/restore.ts';
-import { parseStatePath } from '../../state/states.ts';
 import { isPlainObject } from '../../values/properties.ts';
-import type { HookInput } from './apply-hook.ts';
-import { assertSingleMove, callHook, type HookResult, isPromiseLike } from './children.ts';
-import { renameStates } from './derive-renames.ts';
-import { hasLowerNumber, isVersionNumber, type LineageView } from './lineage.ts';
+import { hasLowerNumber, isVersionNumber } from '../versions/version-number.ts';
 
 /*
- * If `migrate` is a table of steps, each actor stores the steps that its data has, and runs only
- * under a module with exactly those steps. Nothing is inferred from a step's result.
+ * Each actor stores the steps that its data has, and runs only under a module with exactly those
+ * steps. Nothing is inferred from a step's result.
  *
  *   Actor   Module                  Result
  *   2       2, 3, 4                 Runs 3, then 4
  *   2, 3    2                       Waits
  *   2, 3    2, 3: { down }, 4       Undoes 3, then runs 4
+ *
+ * If its module has no table of steps, an actor keeps the format of the version that created it.
  */
 
 /** A step that an actor still needs. */
@@ -31,9 +27,6 @@ export interface PendingStep {
   from: string | undefined;
 }
 
-/** The fields that a step can return. It can spread its argument, which has a `version`. */
-const RESULT_FIELDS = new Set(['context', 'children', 'value', 'renamed', 'version']);
-
 const byNumber = (a: string, b: string) => (hasLowerNumber(a, b) ? -1 : 1);
 
 const isAtMost = (key: string, version: string) =>
@@ -44,7 +37,7 @@ export function getStepTable({ migrate }: MachineModule = {}): MigrationSteps | 
   if (!isPlainObject(migrate)) return undefined;
   // A module can export an unrelated object under this name, such as `{ up, down }`.
   const keys = Object.keys(migrate);
-  return keys.length === 0 || keys.some(isVersionNumber) ? (migrate as MigrationSteps) : undefined;
+  return keys.length === 0 || keys.some(isVersionNumber) ? migrate : undefined;
 }
 
 const stepsByTable = new WeakMap<MigrationSteps, readonly string[]>();
@@ -83,19 +76,35 @@ export function validateSteps({ version = '' }: AnyStateMachine, module: Machine
   }
 }
 
+/** Sets the fields that say which format a record has. `before` is the record that it replaces. */
+export function recordFormat(
+  actor: PersistedActor,
+  before: PersistedActor | undefined,
+  module: MachineModule | undefined,
+): void {
+  const steps = listSteps(module);
+  if (steps && isResumable(actor)) actor.steps = steps;
+  if (steps || !before) return;
+  const formatVersion = getFormatVersion(before.before ?? before);
+  if (formatVersion !== (actor.machineVersion ?? '')) actor.formatVersion = formatVersion;
+}
+
 /**
- * Returns the steps that give an actor the module's format, or `undefined` if the module has no table.
+ * Returns the steps that give an actor the module's format, or `undefined` if its record needs no
+ * change. An empty list means that the actor must store the steps that it only counts as having.
  *
  * @throws MigrationBlockedError if the actor has a step that the module neither has nor undoes
  */
 export function findPendingSteps(
   actor: PersistedActor,
+  { version }: AnyStateMachine,
   module: MachineModule | undefined,
-  versions: LineageView,
 ): PendingStep[] | undefined {
+  if (actor.machineVersion === version && actor.steps?.join() === listSteps(module)?.join())
+    return undefined;
   const table = getStepTable(module);
   const wanted = listSteps(module) ?? [];
-  const applied = [...(actor.steps ?? (table ? getBaseline(table, versions) : []))];
+  const applied = [...(actor.steps ?? getBaseline(actor, table, version ?? ''))];
   const pending: PendingStep[] = [];
   while (applied.some((key, index) => key !== wanted[index])) {
     const key = applied.at(-1) as string;
@@ -108,18 +117,19 @@ export function findPendingSteps(
     }
     pending.push({ name: `migrate[${key}].down`, run: step.down, from: applied.pop() });
   }
-  if (!table) return undefined;
   for (const key of wanted.slice(applied.length)) {
-    const from = pending.length > 0 ? applied.at(-1) : versions.formatVersion || undefined;
-    pending.push({ name: `migrate[${key}]`, run: table[key] as Migrate, from });
+    const from = pending.length > 0 ? applied.at(-1) : getFormatVersion(actor) || undefined;
+    pending.push({ name: `migrate[${key}]`, run: table?.[key] as Migrate, from });
     applied.push(key);
   }
-  return pending;
+  return pending.length > 0 || (!actor.steps && wanted.length > 0) ? pending : undefined;
 }
 
 /** Returns the steps that an actor counts as having if a module without a table wrote it. */
-function getBaseline(table: MigrationSteps, { formatVersion, own }: LineageView): string[] {
-  const isLater = (version: string) => hasLowerNumber(own.version, version);
+function getBaseline(actor: PersistedActor, table: MigrationSteps | undefined, own: string) {
+  if (!table) return [findLaterConversion(actor, own) ?? []].flat();
+  const formatVersion = getFormatVersion(actor);
+  const isLater = (version: string) => hasLowerNumber(own, version);
   const isFormatVersion = (key: string) => isAtMost(formatVersion, key);
   // A `down` below both versions is left over from a rollback that preceded the actor's version.
   const keys = Object.keys(table)
@@ -130,64 +140,18 @@ function getBaseline(table: MigrationSteps, { formatVersion, own }: LineageView)
   return keys.toSorted(byNumber);
 }
 
-/** Describes the steps that an actor only counts as having, because a module without a table wrote it. */
-export function describeSkippedSteps(
-  actor: PersistedActor,
-  module: MachineModule | undefined,
-  ran: readonly PendingStep[] = [],
-): string[] {
-  if (actor.steps || actor.status !== 'active') return [];
-  return (listSteps(module) ?? [])
-    .filter((key) => !ran.some(({ name }) => name === `migrate[${key}]`))
-    .map((key) => `migrate[${key}] is skipped, because the actor already reached version ${key}`);
+/** Returns the version whose format an actor has. A missing version is an empty string. */
+function getFormatVersion(actor: PersistedActor): string {
+  const { machineVersion = '', formatVersion = machineVersion } = actor;
+  return findLaterConversion(actor, formatVersion) ?? formatVersion;
 }
 
-/** Runs steps in order, each with the result of the previous one, and returns their combined result. */
-export function applySteps(
-  machine: AnyStateMachine,
-  steps: readonly PendingStep[],
-  input: Pick<HookInput, 'value' | 'context' | 'readChildren'>,
-): HookResult {
-  let { value, context } = input;
-  let move: Pick<HookResult, 'value' | 'renamed'> | undefined;
-  // Returning the current state reenters it only if the actor is blocked and no step moves it.
-  let reentry: HookResult['value'];
-  const changes = new Map<string, NonNullable<HookResult['children']>[number]>();
-  const readChildren = () =>
-    input.readChildren().map((child) => ({ ...child, ...changes.get(child.sessionId) }));
-  for (const step of steps) {
-    const hook: Migrate = (actor) => runStep(step, actor);
-    const result = callHook(machine, hook, { value, context, version: step.from }, readChildren);
-    context = result.context ?? context;
-    for (const child of result.children ?? [])
-      changes.set(child.sessionId, { ...changes.get(child.sessionId), ...child });
-    if (result.value !== undefined && !isInState(value, result.value)) {
-      assertSingleMove(step.name, result);
-      value = parseStatePath(machine, result.value);
-      move = { value };
-    } else if (result.renamed !== undefined) {
-      value = renameStates(value, parseStatePath(machine, result.renamed));
-      move = move?.value ? { value } : { renamed: move ? value : result.renamed };
-    } else {
-      reentry = result.value ?? reentry;
-    }
-  }
-  return { context, children: [...changes.values()], ...(move ?? { value: reentry }) };
-}
-
-/** @throws Error if the step throws, or if part of its result would be ignored */
-function runStep({ name, run }: PendingStep, actor: Parameters<Migrate>[0]): ReturnType<Migrate> {
-  let result: ReturnType<Migrate>;
-  try {
-    result = run(actor);
-  } catch (cause) {
-    throw new Error(`${name} threw: ${getErrorMessage(cause)}`, { cause });
-  }
-  if (isPromiseLike(result)) {
-    Promise.resolve(result).catch(() => {}); // A rejection must not end the process.
-    throw new Error(`${name} returned a promise. Make it synchronous.`);
-  }
-  const unknown = Object.keys(result ?? {}).find((field) => !RESULT_FIELDS.has(field));
-  if (unknown === undefined) return result;
-  throw new Error(`${name} returned the unknown field "${unknown}". Return { context: { … } }.`);
+/** Returns the last version whose `migrate` function created or converted an actor, if it follows `version`. */
+function findLaterConversion({ lineage = [] }: PersistedActor, version: string) {
+  const last = lineage.findLastIndex((entry) => entry.changed ?? entry.isNative ?? entry.copied);
+  const converted = lineage[last]?.version;
+  if (converted === undefined) return undefined;
+  // Versions without numbers are ordered only by the lineage.
+  const isListedBefore = lineage.slice(0, last).some((entry) => entry.version === version);
+  return isListedBefore || hasLowerNumber(version, converted) ? converted : undefined;
 }

@@ -1,11 +1,11 @@
 import { type AnyStateMachine, type AnyStateNode, pathToStateValue, type StateValue } from 'xstate';
-import type { Migrate, Renamed } from '../../api/machine-module.ts';
+import type { Renamed } from '../../api/machine-module.ts';
 import { getStateTags, parseStatePath, stringifyStateValue } from '../../state/states.ts';
 import { hasNamedElement, listDescendantPaths } from '../outline/names.ts';
 import type { MachineChange } from '../versions/machine-change.ts';
 
 /**
- * Converts the `renamed` state value that a `migrate` hook returned into entries for the `renamed`
+ * Converts the `renamed` state value that a step returned into entries for the `renamed`
  * map.
  *
  * @param next the new state value. States that it omits keep their names. Extra levels at the top
@@ -34,27 +34,27 @@ export const renameStates = (before: StateValue, next: StateValue): StateValue =
   align(before, next, '', '', {});
 
 /**
- * Calls the `migrate` hook to get a new name for each old state that is missing from the new machine. These
+ * Runs the steps to get a new name for each old state that is missing from the new machine. These
  * names matter even if the actor isn't in such a state, because one of its timers may target it.
  *
- * If several states get the same name, the hook probably ignores its `value` argument, so those
+ * If several states get the same name, a step probably ignores its `value` argument, so those
  * renames are discarded.
  */
 export function collectMissingStateRenames(
   machine: AnyStateMachine,
   { old, next, renames }: MachineChange,
-  callMigrateHook: (value: StateValue) => ReturnType<Migrate>,
+  runSteps: (value: StateValue) => { renamed?: StateValue | undefined },
 ): Renamed {
   const names: Renamed = {};
   for (const path of listDescendantPaths(old.root)) {
     const newName = renames.follow(path.join('.'));
     if (newName === null || hasNamedElement(next, newName)) continue;
     try {
-      const { renamed } = callMigrateHook(pathToStateValue(path)) ?? {};
+      const { renamed } = runSteps(pathToStateValue(path));
       if (renamed === undefined) continue;
       const [before, after] = [pathToStateValue(path), parseStatePath(machine, renamed)];
       Object.assign(names, deriveStateRenames(machine, before, after));
-    } catch {} // The hook may throw for a state that the actor isn't in.
+    } catch {} // A step may throw for a state that the actor isn't in.
   }
   const entries = Object.entries(names);
   const isUnique = (name: unknown) =>
