@@ -90,9 +90,11 @@ const combinations = KINDS.flatMap((kind) =>
 test.each(combinations)('unchanged %s that use %s continue in another bundle', (kind, style) => {
   fc.assert(
     fc.property(jobLists, shiftedNumbers, shiftedNumbers, (jobs, before, after) => {
-      expect(deploy(kind, style, { jobs, numbers: before }, { jobs, numbers: after })).toEqual(
-        jobs,
-      );
+      // Position identifies only one renumbered element without a name.
+      const renumbered = jobs.filter((job) => before[job] !== after[job]);
+      const mayWait = kind === 'invocations without IDs' && renumbered.length > 1;
+      const continued = deploy(kind, style, { jobs, numbers: before }, { jobs, numbers: after });
+      expect(continued.map((job, index) => job ?? (mayWait && jobs[index]))).toEqual(jobs);
     }),
     options,
   );

@@ -67,12 +67,16 @@ test.each([
   );
 });
 
-test.each(combinations)('%s that use %s continue in a readable build, and back', (kind, style) => {
-  const minified: [Style, string[]] = [style, ['a', 'b']];
-  const readable: [Style, string[]] = ['readable functions', ['', '']];
-  expect(rebuild(kind, minified, readable)).toEqual([0, 1]);
-  expect(rebuild(kind, readable, minified)).toEqual([0, 1]);
-});
+test.each(combinations)(
+  '%s that use %s need names to switch to a readable build',
+  (kind, style) => {
+    const expected = kind === 'invocations without IDs' ? [-1, -1] : [0, 1];
+    const minified: [Style, string[]] = [style, ['a', 'b']];
+    const readable: [Style, string[]] = ['readable functions', ['', '']];
+    expect(rebuild(kind, minified, readable)).toEqual(expected);
+    expect(rebuild(kind, readable, minified)).toEqual(expected);
+  },
+);
 
 test('invocations keep their IDs if the first readable build adds another', () => {
   expect(

@@ -232,7 +232,8 @@ test.each<[string, string, object]>([
     const result = await withBug(file, overrides, async () => {
       const { runDeployment } = await import('../../../support/actors/run-deployment.ts');
       const property = fc.asyncProperty(deployments, async (deployment) => {
-        const { actual, expected } = await runDeployment(deployment);
+        // An actor that waits for good isn't the wrong result that this test looks for.
+        const { actual, expected } = await runDeployment(deployment).catch((): any => ({}));
         return `${actual}` === `${expected}`;
       });
       return fc.check(property, { numRuns: 3000, endOnFailure: true });

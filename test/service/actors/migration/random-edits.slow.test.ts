@@ -26,6 +26,8 @@ test('one compatible edit blocks no actor unless the state has lookalikes', asyn
       others.length === 0 &&
       edit !== 'remove' &&
       edit !== 'change a target' &&
+      // That edits every function, and position identifies only one.
+      !(edit === 'toggle the minifier' && next.kind !== 'after' && next.elements.length > 1) &&
       // A minifier can turn an added function into a lookalike.
       !(
         edit === 'add' &&

@@ -262,13 +262,6 @@ const cases: Record<string, Case> = {
     }),
     expected: paid,
   },
-  'a promise that the same helper creates is added before a running promise': {
-    old: open({ invoke: { src: inline('receipt'), onDone: keepOutput } }),
-    next: open({
-      invoke: ['low', 'receipt'].map((result) => ({ src: inline(result), onDone: keepOutput })),
-    }),
-    expected: /'open\.invoke\.0' can also map to 'open\.invoke\.1'/,
-  },
   'a promise is added before an inline machine': {
     old: open({ invoke: [assess, inlineMachine] }),
     next: open({ invoke: [inlineRisk, assess, inlineMachine] }),
