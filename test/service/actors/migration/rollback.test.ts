@@ -1,0 +1,146 @@
+import { expect, jest, test } from '@jest/globals';
+import { assign, createMachine, fromPromise, raise, spawnChild } from 'xstate';
+import type { MachineModule, Migrate } from '../../../../src/service/actors/api/machine-module.ts';
+import { planMigration } from '../../../../src/service/actors/migration/plan-migration.ts';
+import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
+import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
+import {
+  createOrder,
+  deploy as deployOrder,
+  inState,
+  startWith,
+} from '../../../support/actors/deployments.ts';
+
+/** @param unit the size of a dollar in this version's balance */
+const createAccount = (version: string | undefined, unit = 1, open = 'open') =>
+  createMachine({
+    id: 'account',
+    ...(version !== undefined && { version }),
+    context: { balance: 0 },
+    initial: open,
+    states: {
+      [open]: { on: { freeze: 'frozen', close: 'closed', break: 'breaking' } },
+      frozen: {},
+      breaking: {
+        after: {
+          1: {
+            guard: ({ context }) => {
+              if (context.balance === 50 * unit && isBroken) throw new Error('Broken');
+              return true;
+            },
+            target: open,
+          },
+        },
+      },
+      closed: { type: 'final' },
+    },
+    on: {
+      deposit: {
+        actions: assign({
+          balance: ({ context, event }) => context.balance + event['dollars'] * unit,
+        }),
+      },
+    },
+  });
+let isBroken = false;
+
+async function openAccount(version: string | undefined) {
+  const fixture = new ActorHostFixture(createAccount(version));
+  const deposit = (amount: number) =>
+    fixture.send('ann', { type: 'deposit', dollars: amount } as never);
+  const deploy = async (machine: typeof fixture.machine, module: MachineModule = {}) => {
+    Object.assign(fixture, { machine, module });
+    fixture.restart();
+    await fixture.pass(0);
+    const { status, context } = fixture.view('ann');
+    return [status, (context as { balance: number }).balance];
+  };
+  await deposit(50);
+  return { fixture, deposit, deploy };
+}
+
+const [v1, v2] = [createAccount('1'), createAccount('2', 100)];
+const convert: Migrate = ({ context }) => ({ context: { balance: context.balance * 100 } });
+const toCents = { migrate: { 2: convert } };
+const MISSING_STEP = 'whose migrate export starts with the steps 2';
+
+test.each(['1', undefined, 'f3a9'])(
+  'version %s leaves a converted actor unchanged',
+  async (old) => {
+    const { fixture, deposit, deploy } = await openAccount(old);
+    expect(await deploy(v2, toCents)).toEqual(['active', 5000]);
+    const { text } = fixture.disk.get('ann')!;
+    expect(await deploy(createAccount(old))).toEqual(['waiting', 5000]);
+    await expect(deposit(0)).rejects.toThrow(MISSING_STEP);
+    expect(fixture.disk.get('ann')).toMatchObject({ text, machineVersion: '2' });
+    expect(await deploy(v2, toCents)).toEqual(['active', 5000]);
+  },
+);
+
+test.each<[string, string, MachineModule]>([
+  ['has no steps', 'open', {}],
+  ['exports renamed', 'active', { renamed: { open: 'active' } }],
+])('a rollback works if the later version %s', async (_, state, module) => {
+  const { deposit, deploy } = await openAccount('1');
+  await deploy(createAccount('2', 1, state), module);
+  await deposit(1);
+  await deploy(v1);
+  expect(await deposit(1)).toMatchObject({ value: 'open', context: { balance: 52 } });
+});
+
+test('an earlier version cannot retry a migrated actor, and plan reports that', async () => {
+  const { fixture, deploy } = await openAccount('1');
+  await deploy(v2, toCents);
+  isBroken = true;
+  await fixture.send('ann', { type: 'break' });
+  await fixture.pass(1);
+  isBroken = false;
+  expect(await deploy(v1)).toEqual(['error', 5000]);
+  await expect(fixture.retry('ann')).rejects.toThrow(MISSING_STEP);
+  const state = { actors: VersionedMap.of([...fixture.disk]), sent: VersionedMap.of() };
+  expect(planMigration({ name: 'account', machine: v1 }, state as never).waits).toMatchObject([
+    { what: expect.stringContaining(MISSING_STEP), count: 1 },
+  ]);
+  await deploy(v2, toCents);
+  expect(await fixture.retry('ann')).toMatchObject({ value: 'open', context: { balance: 5000 } });
+  expect(await deploy(v1)).toEqual(['waiting', 5000]);
+});
+
+test('an earlier version shows a finished actor as finished', async () => {
+  const { fixture, deploy } = await openAccount('1');
+  await deploy(v2, toCents);
+  await fixture.send('ann', { type: 'close' });
+  expect(await deploy(v1)).toEqual(['done', 5000]);
+  expect(await deploy(v2, toCents)).toEqual(['done', 5000]);
+});
+
+const hang = () => new Promise(() => {});
+
+test('a rollback reverses a rename although another compiler has rewritten the inline code', async () => {
+  const create = (state: string, remind: () => unknown) =>
+    createOrder(inState(state, { after: { 1000: { actions: remind } } }));
+  const remind = jest.fn(() => {});
+  const fixture = await startWith(create('cart', hang));
+  await deployOrder(fixture, create('basket', hang), { renamed: { cart: 'basket' } });
+  const { waits } = await deployOrder(fixture, create('cart', remind));
+  await fixture.pass(1000);
+  expect([waits, fixture.view('1').value, remind.mock.calls.length]).toEqual([[], 'cart', 1]);
+});
+
+test('a rollback keeps a child and a pending event whose names another was merged into', async () => {
+  const calls: string[] = [];
+  const create = (...names: string[]) => {
+    const toEntries = (getValue: (name: string) => unknown) =>
+      Object.fromEntries(names.map((name) => [name, getValue(name)]));
+    const on = toEntries((name) => ({ actions: () => calls.push(`${name} event`) }));
+    const actors = toEntries((name) => fromPromise(() => (calls.push(`${name} child`), hang())));
+    const entry = [spawnChild('email'), raise({ type: 'email' }, { delay: 9 })];
+    return createOrder({ entry, on }, { actors });
+  };
+  const fixture = await startWith(create('email', 'fax'));
+  const renamed = { 'actors.fax': 'actors.email', 'events.fax': 'events.email' };
+  await deployOrder(fixture, create('email'), { renamed });
+  await deployOrder(fixture, create('email', 'fax'));
+  await fixture.pass(9);
+  expect(calls).toEqual(['email child', 'email child', 'email child', 'email event']);
+});
