@@ -30,3 +30,16 @@ export async function withAnySignal<T>(
     }
   }
 }
+
+/** Settles like the first task, and aborts the others. It rejects if `signal` has aborted by then. */
+export async function raceTasks<T>(
+  signal: AbortSignal,
+  start: (stop: AbortSignal) => Promise<T>[],
+): Promise<T> {
+  const end = new AbortController();
+  const result = await withAnySignal([signal, end.signal], (stop) =>
+    Promise.race(start(stop)).finally(() => end.abort()),
+  );
+  signal.throwIfAborted();
+  return result;
+}

@@ -25,3 +25,24 @@ export function raceWithAbort<T>(promise: Promise<T>, signal: AbortSignal | unde
     signal.removeEventListener('abort', onAbort),
   );
 }
+
+/** Registers callbacks, and returns the function that removes them. */
+export type Register<T> = (
+  resolve: (result: T) => void,
+  reject: (error: unknown) => void,
+) => () => void;
+
+/** Settles with the first call of a callback, or rejects when the signal aborts. */
+export async function waitForCallback<T>(register: Register<T>, signal?: AbortSignal): Promise<T> {
+  signal?.throwIfAborted();
+  let [remove, onAbort] = [() => {}, () => {}];
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      signal?.addEventListener('abort', (onAbort = () => reject(signal.reason)));
+      remove = register(resolve, reject);
+    });
+  } finally {
+    signal?.removeEventListener('abort', onAbort);
+    remove();
+  }
+}

@@ -1,108 +1,257 @@
-import { assign, type ErrorActorEvent, fromCallback, fromPromise, setup } from 'xstate';
+import { and, assign, fromCallback, fromPromise, not, or, setup, stateIn } from 'xstate';
 
 /** Events that drive the lifecycle of a service node. */
 export type LifecycleEvent =
   /** The node has loaded its data from disk. */
   | { type: 'node.started' }
+  /** The tag `ready` is about to be read. `isHealthy` can change with the time alone. */
+  | { type: 'node.checked' }
   /** The node must stop now, or it or its connection has stopped permanently. `failure` is the error message, if any. */
   | { type: 'node.stopped'; failure?: string }
   | { type: 'connection.lost' }
   | { type: 'connection.back' }
   /** A graceful shutdown begins. See `shutDown`. */
-  | { type: 'stop' };
+  | { type: 'stop' }
+  /** The shutdown has reached its last step. */
+  | { type: 'requests.finished' };
 
-const notProvided = fromPromise<void>(() => Promise.reject(new Error('not provided')));
+/** A step's signal aborts if the lifecycle leaves its state first. If it throws, the node fails. */
+type Step<Result = void> = (signal: AbortSignal) => Promise<Result>;
+
+/** The steps that depend on where a service is stored, in order. A missing step has nothing to do. */
+export interface LifecycleSteps {
+  /** Whether the node stays ready during an outage. */
+  readonly servesWhileCutOff?: boolean;
+  /** Connects to NATS or PostgreSQL, retrying until the server is reachable. */
+  connect: Step;
+  /** Reports outages and permanent failures, until the returned function is called. */
+  watchConnection?(send: (event: LifecycleEvent) => void): (() => void) | void;
+  /** Unless its disk shows that the node is a member, looks for its peers, and checks that it can join them. */
+  findPeers?: Step;
+  /** Makes sure that no other process runs with the same node ID. */
+  claimId?: Step;
+  /** Starts the node, which then sends `node.started`. */
+  start(): void;
+  /** Returns whether the node has got the data of a peer that was itself ready. */
+  catchUp?: Step<boolean>;
+  /** Loads the data in JetStream. Returns `true` if a ready peer appears while that fails. */
+  loadStream?: Step<boolean>;
+  /** Runs after an outage, in which another process may have claimed the node's ID. */
+  reclaimId?: Step;
+  /** Waits for the peers to have the writes that only this node has. */
+  handOverLog?: Step;
+  /** Waits for JetStream and the disk. */
+  storeLog?: Step;
+}
+
+interface LifecycleContext {
+  steps: LifecycleSteps;
+  hasStarted: boolean;
+  /** It stays set if the node stops before it has its data, so that no peer catches up with it. */
+  isBehind: boolean;
+  failure?: string;
+}
+
+/** The tags that `GET /status` shows as the state. The first active one applies. */
+export const STATE_NAMES = [
+  'ended',
+  'ending',
+  'leaving',
+  'connecting',
+  'cutOff',
+  'claiming',
+  'readingDisk',
+  'serving',
+] as const;
+
+const step = <Result>(
+  run: (steps: LifecycleSteps, signal: AbortSignal) => Promise<Result> | void,
+) => fromPromise<Result | void, LifecycleSteps>(async ({ input, signal }) => run(input, signal));
+const input = ({ context }: { context: LifecycleContext }) => context.steps;
+
+/** The parameter of a guard that tests a step's result. */
+const params = ({ event }: { event: { output: boolean | void } }) => event.output === true;
+const isTrue = (_: unknown, result: boolean) => result;
 
 const recordFailure = {
   type: 'recordFailure',
   params: ({ event }: { event: { failure?: string } }) => event.failure,
 } as const;
 
-const describeError = ({ event }: { event: ErrorActorEvent }) =>
+const describeError = ({ event }: { event: { error: unknown } }) =>
   (event.error as Error).message || (event.error as Error).name;
-const onError = { target: 'ending', actions: { ...recordFailure, params: describeError } } as const;
+const onError = {
+  target: '#ending',
+  actions: { ...recordFailure, params: describeError },
+} as const;
 
 /**
- * The lifecycle of a service node, from process start to shutdown. A standalone node passes through
- * `connecting` and `claiming` without NATS. The state names appear in `GET /status`.
+ * The lifecycle of a service node with any back end, from process start to shutdown. `GET /ready`
+ * succeeds exactly while the tag `ready` is active.
  */
 export const lifecycleMachine = setup({
   types: {
-    context: {} as { hasStarted: boolean; failure?: string },
+    context: {} as LifecycleContext,
     events: {} as LifecycleEvent,
+    input: {} as LifecycleSteps,
+    tags: {} as (typeof STATE_NAMES)[number] | 'behind' | 'ready' | 'shuttingDown',
     output: {} as { failure?: string },
   },
   actors: {
-    /** Connects to NATS or PostgreSQL, retrying until the server is reachable. */
-    connect: notProvided,
-    /** Acquires the node's lock, so that no other process runs with the same node ID. */
-    acquireLock: notProvided,
-    /** Starts the node if it isn't running yet. XState warns if an action creates another machine. */
-    startNode: fromCallback(() => {}),
+    connect: step((steps, signal) => steps.connect(signal)),
+    watchConnection: fromCallback<LifecycleEvent, LifecycleSteps>(({ input: steps, sendBack }) =>
+      steps.watchConnection?.(sendBack),
+    ),
+    findPeers: step((steps, signal) => steps.findPeers?.(signal)),
+    claimId: step((steps, signal) => steps.claimId?.(signal)),
+    // XState warns if an action creates another machine.
+    startNode: fromCallback<LifecycleEvent, LifecycleSteps>(({ input: steps }) => steps.start()),
+    catchUp: step((steps, signal) => steps.catchUp?.(signal)),
+    loadStream: step((steps, signal) => steps.loadStream?.(signal)),
+    reclaimId: step((steps, signal) => steps.reclaimId?.(signal)),
+    handOverLog: step((steps, signal) => steps.handOverLog?.(signal)),
+    storeLog: step((steps, signal) => steps.storeLog?.(signal)),
     /**
      * Stops the node and closes its connections, after responding to requests that are waiting for
      * a disk write.
      */
-    release: notProvided,
+    release: fromPromise(async () => {}),
   },
   actions: {
-    /** Resumes the node's messages after a reconnect. */
-    resumeNode: () => {},
     announce: () => {},
     markStarted: assign({ hasStarted: true }),
+    markUpToDate: assign({ isBehind: false }),
     recordFailure: assign((_, failure: string | undefined) => (failure ? { failure } : {})),
   },
-  guards: { hasStarted: ({ context }) => context.hasStarted },
+  guards: {
+    isConnected: stateIn('#connected'),
+    hasDataOfReadyPeer: isTrue,
+    hasFoundReadyPeer: isTrue,
+    isHealthy: () => true,
+    servesWhileCutOff: ({ context }) => context.steps.servesWhileCutOff === true,
+    canServe: and(['isHealthy', or(['isConnected', 'servesWhileCutOff'])]),
+  },
   delays: { endingMs: 900 },
 }).createMachine({
   id: 'lifecycle',
-  context: { hasStarted: false },
-  initial: 'connecting',
-  on: {
-    'node.started': { actions: ['markStarted', 'announce'] },
-    'node.stopped': { target: '.ending', actions: recordFailure },
-    stop: '.leaving',
-  },
+  context: (args) => ({ steps: args.input, hasStarted: false, isBehind: true }),
+  initial: 'running',
   states: {
-    connecting: {
-      invoke: {
-        src: 'connect',
-        onDone: 'claiming',
-        onError,
+    running: {
+      type: 'parallel',
+      on: { 'node.stopped': { target: 'ending', actions: recordFailure } },
+      states: {
+        node: {
+          initial: 'claiming',
+          on: { stop: '.leaving' },
+          states: {
+            claiming: {
+              tags: 'claiming',
+              initial: 'waitingForConnection',
+              on: { 'connection.lost': '.waitingForConnection' },
+              states: {
+                waitingForConnection: { always: { guard: 'isConnected', target: 'findingPeers' } },
+                findingPeers: {
+                  invoke: { src: 'findPeers', input, onDone: 'claimingId', onError },
+                },
+                claimingId: { invoke: { src: 'claimId', input, onDone: '#readingDisk', onError } },
+              },
+            },
+            readingDisk: {
+              id: 'readingDisk',
+              tags: 'readingDisk',
+              invoke: { src: 'startNode', input, onError },
+              on: { 'node.started': { target: 'serving', actions: ['markStarted', 'announce'] } },
+            },
+            serving: {
+              tags: 'serving',
+              initial: 'catchingUp',
+              states: {
+                catchingUp: {
+                  tags: 'behind',
+                  invoke: {
+                    src: 'catchUp',
+                    input,
+                    // A node that has the data of a ready peer starts even while JetStream is down.
+                    onDone: [
+                      { guard: { type: 'hasDataOfReadyPeer', params }, target: 'upToDate' },
+                      'loadingStream',
+                    ],
+                    onError,
+                  },
+                },
+                loadingStream: {
+                  tags: 'behind',
+                  invoke: {
+                    src: 'loadStream',
+                    input,
+                    onDone: [
+                      { guard: { type: 'hasFoundReadyPeer', params }, target: 'catchingUp' },
+                      'upToDate',
+                    ],
+                    onError,
+                  },
+                },
+                upToDate: {
+                  entry: 'markUpToDate',
+                  initial: 'unavailable',
+                  states: {
+                    unavailable: { on: { 'node.checked': { guard: 'canServe', target: 'ready' } } },
+                    ready: {
+                      tags: 'ready',
+                      on: { 'node.checked': { guard: not('canServe'), target: 'unavailable' } },
+                    },
+                  },
+                },
+              },
+            },
+            leaving: {
+              tags: ['leaving', 'shuttingDown'],
+              initial: 'finishingRequests',
+              on: { stop: {} },
+              states: {
+                // An earlier handover would miss writes, and delay the other services of the process.
+                finishingRequests: { on: { 'requests.finished': 'handingOver' } },
+                handingOver: { invoke: { src: 'handOverLog', input, onDone: 'storing', onError } },
+                storing: { invoke: { src: 'storeLog', input, onDone: '#ending', onError } },
+              },
+            },
+          },
+        },
+        connection: {
+          initial: 'connecting',
+          states: {
+            connecting: {
+              tags: 'connecting',
+              invoke: { src: 'connect', input, onDone: 'watching', onError },
+              on: { stop: 'canceled' },
+            },
+            canceled: {},
+            watching: {
+              invoke: { src: 'watchConnection', input },
+              initial: 'connected',
+              on: { 'connection.lost': '.cutOff' },
+              states: {
+                connected: { id: 'connected' },
+                cutOff: { tags: 'cutOff', on: { 'connection.back': 'reclaimingId' } },
+                reclaimingId: {
+                  tags: 'claiming',
+                  invoke: { src: 'reclaimId', input, onDone: 'connected', onError },
+                },
+              },
+            },
+          },
+        },
       },
-    },
-    claiming: {
-      invoke: {
-        src: 'acquireLock',
-        onDone: [{ guard: 'hasStarted', target: 'serving', actions: 'resumeNode' }, 'readingDisk'],
-        onError,
-      },
-      on: { 'connection.lost': 'cutOff' },
-    },
-    readingDisk: {
-      invoke: { src: 'startNode' },
-      always: { guard: 'hasStarted', target: 'serving' },
-      on: { 'connection.lost': 'cutOff' },
-    },
-    serving: {
-      on: { 'connection.lost': 'cutOff' },
-    },
-    cutOff: {
-      // Another process may have acquired the node's lock in the meantime.
-      on: { 'connection.back': 'claiming' },
-    },
-    leaving: {
-      tags: 'shuttingDown',
-      // The last step of `shutDown` sends `node.stopped`.
-      on: { stop: {}, 'node.started': {} },
     },
     ending: {
-      tags: 'shuttingDown',
+      id: 'ending',
+      tags: ['ending', 'shuttingDown'],
       invoke: { src: 'release', onDone: 'ended', onError: 'ended' },
-      on: { stop: {}, 'node.started': {}, 'node.stopped': { actions: recordFailure } },
+      on: { 'node.stopped': { actions: recordFailure } },
       after: { endingMs: 'ended' },
     },
-    ended: { type: 'final', tags: 'shuttingDown' },
+    ended: { type: 'final', tags: ['ended', 'shuttingDown'] },
   },
   output: ({ context: { failure } }) => (failure === undefined ? {} : { failure }),
 });

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { createActor, fromCallback, fromPromise, toPromise, waitFor } from 'xstate';
+import { createActor, fromPromise, toPromise, waitFor } from 'xstate';
 import type { Log } from '../../node/api/log.ts';
 import type { Metric } from '../../node/api/metric.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
@@ -8,14 +8,19 @@ import { monitorEventLoopStalls } from '../../node/runtime/event-loop-stalls.ts'
 import { now } from '../../node/runtime/process-environment.ts';
 import type { Body, Message } from '../../node/wire/message.ts';
 import { type HttpServerOptions, listen } from '../../transport/http/listen.ts';
-import type { GossipReplica } from '../gossip/gossip-replica.ts';
+import { realClock } from '../common/fake-timers.ts';
 import { PROBES } from '../http/health-endpoints.ts';
 import { ProcessMetrics } from '../http/process-metrics.ts';
 import { RequestMetrics } from '../http/request-metrics.ts';
 import { createServiceApp, type NodeAccess } from '../http/service-app.ts';
-import { type LifecycleEvent, lifecycleMachine } from './lifecycle.ts';
+import {
+  type LifecycleEvent,
+  lifecycleMachine,
+  type LifecycleSteps,
+  STATE_NAMES,
+} from './lifecycle.ts';
 import { LocalRequests } from '../common/local-requests.ts';
-import type { NodeReport } from '../nats/node-report.ts';
+import { isHealthy, type NodeReport } from '../nats/node-report.ts';
 import type { BackendShutdown, ShutdownSteps } from './shutdown.ts';
 
 /** A handle to a running service node. */
@@ -30,18 +35,11 @@ export interface RunningService {
   shutdown: ShutdownSteps;
   /** Returns `true` from the beginning of a shutdown or a failure. */
   isShuttingDown(): boolean;
-  /** Present only for a gossip service. */
-  gossip: GossipReplica | undefined;
 }
 
 /** The steps of `lifecycleMachine` and the data that depend on where a service is stored. */
 export interface ServiceBackend
-  extends Pick<NodeAccess, 'backup' | 'getShardHint'>, BackendShutdown {
-  connect(signal: AbortSignal): Promise<void>;
-  /** Makes sure that no other process runs with the same node ID. */
-  lock?(signal: AbortSignal): Promise<void>;
-  /** Starts the node, which then sends `node.started`. It is called again after a reconnection. */
-  start(): void;
+  extends LifecycleSteps, Partial<Pick<NodeAccess, 'backup' | 'getShardHint'> & BackendShutdown> {
   /** @param address the HTTP server's address, if there is one */
   announce(address: string | undefined): void;
   stop(): Promise<void>;
@@ -49,14 +47,19 @@ export interface ServiceBackend
   deliver(message: Message, onReply: (reply: Body) => void): void;
   getStatus(): Partial<Pick<NodeReport, 'lostMessages' | 'service' | 'gossip'>>;
   getMetrics(): Promise<readonly Metric[]>;
-  gossip?: GossipReplica | undefined;
 }
 
 /** What `runLifecycle` provides to a back end. */
 export interface ServiceContext {
+  id: string;
   send(event: LifecycleEvent): void;
+  hasStarted(): boolean;
   hasStopped(): boolean;
   isShuttingDown(): boolean;
+  /** Whether the node has yet to get the data of its peers or of JetStream. */
+  isBehind(): boolean;
+  /** Resolves when the node has that data or stops, or after `timeoutMs`. */
+  waitWhileBehind(timeoutMs: number): Promise<void>;
   report(): NodeReport;
   requestMetrics: RequestMetrics;
   processMetrics: ProcessMetrics;
@@ -72,7 +75,7 @@ export const createStoppedError = () =>
  */
 export async function runLifecycle(
   program: NodeProgram,
-  options: HttpServerOptions & { id: string; actors: string | undefined; log: Log },
+  options: HttpServerOptions & { id: string; actors?: string | undefined; log: Log },
   createBackend: (context: ServiceContext) => ServiceBackend,
 ): Promise<RunningService> {
   const { id, actors, port, log } = options;
@@ -81,31 +84,48 @@ export async function runLifecycle(
   const send = (event: LifecycleEvent) => lifecycle.send(event);
   const hasStopped = () => lifecycle.getSnapshot().status !== 'active';
   const isShuttingDown = () => lifecycle.getSnapshot().hasTag('shuttingDown');
-  const report = (): NodeReport => ({
-    node: id,
-    process: `${process.pid} on ${hostname()}`,
-    kind: program.name,
-    state: String(lifecycle.getSnapshot().value),
-    lostMessages: 0,
-    ...backend.getStatus(),
-    ...(actors !== undefined && { actors }),
-  });
+  function report(): NodeReport {
+    if (!hasStopped()) send({ type: 'node.checked' });
+    const snapshot = lifecycle.getSnapshot();
+    return {
+      ready: snapshot.hasTag('ready'),
+      node: id,
+      process: `${process.pid} on ${hostname()}`,
+      kind: program.name,
+      state: STATE_NAMES.find((name) => snapshot.hasTag(name))!,
+      lostMessages: 0,
+      ...backend.getStatus(),
+      ...(actors !== undefined && { actors }),
+    };
+  }
+  async function waitWhileBehind(timeoutMs: number): Promise<void> {
+    const isOver = () => !lifecycle.getSnapshot().hasTag('behind');
+    if (isOver()) return;
+    const timeout = new AbortController();
+    const timer = realClock.setTimeout(() => timeout.abort(), timeoutMs);
+    await waitFor(lifecycle, isOver, { signal: timeout.signal }).catch(() => {});
+    realClock.clearTimeout(timer);
+  }
   const backend = createBackend({
+    id,
     send,
+    hasStarted: () => lifecycle.getSnapshot().context.hasStarted,
     hasStopped,
     isShuttingDown,
+    isBehind: () => lifecycle.getSnapshot().context.isBehind,
+    waitWhileBehind,
     report,
     requestMetrics,
     processMetrics,
   });
-  const requests = new LocalRequests(id, backend.deliver);
+  const requests = new LocalRequests(id, backend.deliver.bind(backend));
   const metrics = async () => [
     ...processMetrics.metrics,
     ...requestMetrics.metrics,
     ...(await backend.getMetrics()),
   ];
-  const { backup, getShardHint, gossip } = backend;
-  const waitWhileBehind = gossip?.waitWhileBehind.bind(gossip);
+  const backup = () => backend.backup?.();
+  const { getShardHint } = backend;
   const nodeAccess = { requests, report, metrics, backup, getShardHint, actors, waitWhileBehind };
   const stopStallMonitor = monitorEventLoopStalls(id, log);
   const releaseResources = () => {
@@ -125,23 +145,20 @@ export async function runLifecycle(
 
   const machine = lifecycleMachine.provide({
     actors: {
-      connect: fromPromise(({ signal }) => backend.connect(signal)),
-      acquireLock: fromPromise(async ({ signal }) => backend.lock?.(signal)),
-      startNode: fromCallback(() => backend.start()),
       release: fromPromise(() => {
         server?.close();
         return releaseResources();
       }),
     },
+    guards: { isHealthy: () => isHealthy(backend.getStatus()) },
     actions: {
-      resumeNode: () => backend.start(),
       announce: () => {
         requests.open();
         backend.announce(server?.address);
       },
     },
   });
-  const lifecycle = createActor(machine);
+  const lifecycle = createActor(machine, { input: backend });
   const ended = toPromise(lifecycle).then(({ failure }) => failure);
   const started = waitFor(
     lifecycle,
@@ -154,15 +171,13 @@ export async function runLifecycle(
   lifecycle.start();
   const shutdown: ShutdownSteps = {
     begin: () => isShuttingDown() || send({ type: 'stop' }),
-    handOver: backend.handOver,
+    handOver: async () => backend.handOver?.(),
     finishRequests: async () => server?.leave(),
-    release: backend.release,
-    async end() {
-      // An earlier step would delay the other services, and `node.stopped` leaves less than a second.
-      if (gossip && lifecycle.getSnapshot().matches('leaving')) await gossip.handOver();
-      if (!hasStopped()) send({ type: 'node.stopped' });
+    release: async () => backend.release?.(),
+    end() {
+      if (!hasStopped()) send({ type: 'requests.finished' });
       return ended;
     },
   };
-  return { nodeAccess, started, ended, shutdown, isShuttingDown, gossip };
+  return { nodeAccess, started, ended, shutdown, isShuttingDown };
 }

@@ -1,9 +1,7 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { EndpointId } from '../../node/wire/message.ts';
 import type { NatsTransport } from '../../transport/nats/nats-transport.ts';
 import { getClaimSubject } from '../../transport/nats/node-lock.ts';
 import { hasSubscriber } from '../../transport/nats/probe-subject.ts';
-import { type NodeReport, requestNodeReports } from './node-report.ts';
 
 /** How long a starting node first waits for the status reports of its peers. */
 export const REPORT_TIMEOUT_MS = 300;
@@ -16,19 +14,6 @@ export const RETRY_MS = 50;
 /** The timeout grows, because the round trip to a distant peer can exceed it every time. */
 export const getNextTimeout = (timeoutMs: number, maxMs: number): number =>
   Math.max(REPORT_TIMEOUT_MS, Math.min(2 * timeoutMs, maxMs));
-
-export async function collectReports(
-  wire: NatsTransport,
-  timeoutMs: number,
-): Promise<NodeReport[]> {
-  const reports: NodeReport[] = [];
-  const collect = async () => {
-    for await (const report of requestNodeReports(wire, timeoutMs)) reports.push(report);
-  };
-  // The client's own timeout never fires if an application's test has faked the timers.
-  await Promise.race([collect(), delay(2 * timeoutMs, undefined, { ref: false })]);
-  return reports;
-}
 
 /** Returns whether a tool subscribes to all subjects of the cluster, so that it looks like a busy peer. */
 export const hasObserver = (wire: NatsTransport, id: EndpointId): Promise<boolean> =>

@@ -1,14 +1,13 @@
 import { expect, it } from '@jest/globals';
 import broadcast from '../../../machines/broadcast/broadcast.ts';
-import { isReady } from '../../../src/service/http/health-endpoints.ts';
+import { isHealthy } from '../../../src/service/nats/node-report.ts';
 import { GossipCluster } from '../../support/gossip/cluster.ts';
 
 function startCluster(nodeCount: number, syncMs: number) {
   const cluster = new GossipCluster(broadcast, { nodeCount, hasDisks: true, isService: true });
   cluster.hosts[0]!.syncMs = syncMs;
   for (const node of cluster.ids.keys()) cluster.start(node);
-  const report = { node: 'n0', process: '', state: 'serving', lostMessages: 0 };
-  const isHubReady = () => isReady({ ...report, gossip: cluster.getStatus(0) });
+  const isHubReady = () => isHealthy({ gossip: cluster.getStatus(0) });
   return { cluster, isHubReady, logs: cluster.hosts[0]!.logs };
 }
 

@@ -10,7 +10,7 @@ function startNode(node: string, isReady: boolean) {
     onReply({ type: `${body.type}_ok`, changes: [], node }),
   );
   requests.open();
-  const report = () => ({ state: 'serving', service: { isReady } }) as never;
+  const report = () => ({ ready: isReady }) as never;
   const access = { requests, report, metrics: async () => [], backup: () => undefined };
   return listen(createServiceApp({ ...access, actors: 'cart' }).fetch, { port: 0 });
 }

@@ -9,7 +9,7 @@ import { toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { NatsTransport } from '../../../src/transport/nats/nats-transport.ts';
 import { requestNodeLock, NodeLock } from '../../../src/transport/nats/node-lock.ts';
 import { shutDown } from '../../../src/service/lifecycle/shutdown.ts';
-import { startReplica } from '../../../src/service/start-replica.ts';
+import { startBackend } from '../../../src/service/start-backend.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 
 /** A TCP proxy that can be cut to simulate a network partition. */
@@ -128,7 +128,7 @@ describeOnNats('NodeLock', () => {
       on: { ping: { actions: () => received.push('ping') } },
     });
     const definition = toNodeDefinition(machine)!;
-    const starting = startReplica(definition, definition.create({}), {
+    const starting = startBackend(definition, definition.create({}), {
       id: 'n0',
       nodes: ['n0'],
       nats: url,
@@ -149,7 +149,8 @@ describeOnNats('NodeLock', () => {
 
   test('the holder receives messages while it waits for other nodes to report', async () => {
     const sender = await NatsTransport.connect(server.url, 'slow', 'n1', () => {});
-    sender.connection.subscribe('maelstate.slow.all.report'); // never replies
+    // The node waits for as long as this subscriber exists, because it never replies.
+    sender.connection.subscribe('maelstate.slow.all.report', { max: 3 });
     await sender.connection.flush();
     const node = run(server.url, 'slow');
     while (typeof (await requestNodeLock(sender.connection, 'maelstate.slow.n0')) !== 'object');

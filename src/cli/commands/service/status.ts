@@ -1,5 +1,4 @@
-import { isReady } from '../../../service/http/health-endpoints.ts';
-import type { NodeReport } from '../../../service/nats/node-report.ts';
+import { completeReport, type NodeReport } from '../../../service/nats/node-report.ts';
 import type { ActorDetails, ActorHistory } from '../../../service/http/console-data.ts';
 import {
   describeActor,
@@ -38,21 +37,21 @@ export async function runStatusCommand(location: ServiceLocation, actor?: string
   const { nats, cluster } = location;
   const reports = nats
     ? await withNatsWire(nats, cluster, 'status', (wire) => fetchClusterReports(wire, nats))
-    : [(await fetchFromNode('status', location)) as NodeReport];
+    : [completeReport((await fetchFromNode('status', location)) as NodeReport)];
   process.stdout.write(`${formatNodeTable(reports, nats === undefined ? '?' : 'unreachable')}\n`);
   for (const { service } of reports) {
     for (const problem of [service?.conflict, service?.full]) {
       if (problem) process.stdout.write(`\n${escapeControlCharacters(problem)}\n`);
     }
   }
-  if (reports.some((report) => report.actors !== undefined && isReady(report))) {
+  if (reports.some((report) => report.actors !== undefined && report.ready)) {
     await withServiceClient({ ...location, timeout: 5 }, async (client) => {
       for (const text of [await describeActors(client), await formatRejectedDeliveries(client)]) {
         if (text !== '') process.stdout.write(`\n${text}\n`);
       }
     });
   }
-  return reports.some(isReady) ? READY_STATUS : NOT_READY_STATUS;
+  return reports.some(({ ready }) => ready) ? READY_STATUS : NOT_READY_STATUS;
 }
 
 /**
@@ -63,7 +62,7 @@ export async function runStatusCommand(location: ServiceLocation, actor?: string
 function formatNodeTable(reports: readonly NodeReport[], unreachableLabel: string): string {
   if (reports.some(({ gossip }) => gossip)) return formatGossipStatus(reports, unreachableLabel);
   const byId = new Map(reports.map((report) => [report.node, report]));
-  const reference = reports.find(isReady) ?? reports[0];
+  const reference = reports.find(({ ready }) => ready) ?? reports[0];
   const { members = [], wanted = [] } = reference?.service ?? {};
   if (reference && usesPostgres(reference)) {
     const { leader, shards } = reference.service ?? {};

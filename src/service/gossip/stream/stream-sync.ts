@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Actor, createActor, type SnapshotFrom, waitFor } from 'xstate';
+import { type Actor, createActor, waitFor } from 'xstate';
 import type { Log } from '../../../node/api/log.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import {
@@ -32,6 +32,8 @@ interface SyncOptions extends StreamNode {
   hasDisk: boolean;
   progress: ProgressTracker;
   isHub(): boolean;
+  /** From then on, the process appends its own entries, and starts no other work. */
+  isShuttingDown(): boolean;
   log: Log;
 }
 
@@ -47,11 +49,11 @@ export class StreamSync {
   #hasRead = false;
   /** The earliest time of the next attempt to add replicas. It is 0 until an attempt has failed. */
   #replicateAt = 0;
-  /** The first call of `flush` ends `running`. From `overdue` on, it no longer retries. */
-  #phase: 'running' | 'closing' | 'overdue' = 'running';
+  /** Set when `flush` no longer retries. */
+  #isOverdue = false;
 
   constructor(options: SyncOptions) {
-    const { wire, hasDisk, progress, isHub, log } = (this.#options = options);
+    const { wire, hasDisk, progress, isHub, isShuttingDown, log } = (this.#options = options);
     const stream = (this.#stream = new JetStream(wire));
     const reader = (this.#reader = new StreamReader(stream, options));
     const writer = (this.#writer = new StreamWriter(stream, options, reader));
@@ -63,7 +65,8 @@ export class StreamSync {
         isConnected: () => wire.isOpen,
         isIndifferent: () => hasDisk && !reader.view,
         isMissing: () => !hasDisk && !reader.view,
-        hasReplacedMessages: () => writer.hasReplacedMessages && this.#deletesNow,
+        // Other processes would only repeat the hub's requests, so they delete once after each read.
+        hasReplacedMessages: () => writer.hasReplacedMessages && !isShuttingDown() && isHub(),
         read: () => this.#read(),
         create: () => stream.create().then(() => reader.read()),
         write: () => this.#write(),
@@ -106,7 +109,7 @@ export class StreamSync {
     const { hasDisk, progress, getLog, log } = this.#options;
     const size = getLog().size;
     this.start();
-    const { context } = await this.#waitFor((state) => {
+    const { context } = await waitFor(this.#actor, (state) => {
       if (!state.matches('failed') && !state.matches('disconnected'))
         return state.matches('writing');
       return this.#isFinalProblem || hasDisk || this.#hasRead;
@@ -131,10 +134,7 @@ export class StreamSync {
 
   /** Stores every entry before a stop. It waits as long as JetStream responds without errors. */
   async flush(): Promise<void> {
-    if (this.#phase === 'running') {
-      this.#phase = 'closing';
-      void delay(FLUSH_TIMEOUT_MS, null, { ref: false }).then(() => (this.#phase = 'overdue'));
-    }
+    void delay(FLUSH_TIMEOUT_MS, null, { ref: false }).then(() => (this.#isOverdue = true));
     const { wire, hasDisk, getLog } = this.#options;
     if (getLog().size === 0) return;
     this.start(); // A process that is still behind can have acknowledged writes too.
@@ -142,7 +142,7 @@ export class StreamSync {
       // Otherwise, an outage of NATS is retried like any other error.
       if (!wire.isOpen && (hasDisk || this.missingCount === 0)) return;
       this.refresh(); // The read notices a stream that has been removed.
-      const settled = this.#waitFor(({ value }) =>
+      const settled = waitFor(this.#actor, ({ value }) =>
         ['idle', 'failed', 'disconnected'].includes(value),
       ).then(Boolean, () => true);
       for (let count = -1; count !== this.#stream.responseCount;) {
@@ -150,7 +150,7 @@ export class StreamSync {
         if (await Promise.race([settled, delay(FLUSH_TIMEOUT_MS, false, { ref: false })])) break;
       }
       const isStored = this.#actor.getSnapshot().matches('idle') && !this.missingCount;
-      if (isStored || this.#isFinalProblem || this.#phase === 'overdue') return;
+      if (isStored || this.#isFinalProblem || this.#isOverdue) return;
       await delay(RETRY_MS);
     }
   }
@@ -168,18 +168,9 @@ export class StreamSync {
     return this.#problem !== undefined && classify(this.#problem) !== 'failure';
   }
 
-  /** Other processes would only repeat the hub's requests, so they delete once after each read. */
-  get #deletesNow(): boolean {
-    return this.#phase === 'running' && this.#options.isHub();
-  }
-
-  #waitFor(test: (state: SnapshotFrom<typeof streamMachine>) => boolean) {
-    return waitFor(this.#actor, test);
-  }
-
   async #read(): Promise<void> {
     // The entries of a hub's checkpoint are usually in flight, and a download is expensive.
-    const mayWait = this.#hasRead && this.#phase === 'running';
+    const mayWait = this.#hasRead && !this.#options.isShuttingDown();
     await this.#reader.read(mayWait ? () => delay(RETRY_MS, undefined, { ref: false }) : undefined);
     this.#hasRead = true;
     this.#versions = [this.#versions[1], this.#options.getLog().version()];
@@ -188,9 +179,9 @@ export class StreamSync {
 
   /** Only the hub does this, because concurrent updates could select different servers. */
   async #replicate(): Promise<void> {
-    const { isHub, log } = this.#options;
+    const { isHub, isShuttingDown, log } = this.#options;
     const dueAt = this.#replicateAt;
-    const isDue = this.#phase === 'running' && performance.now() >= dueAt;
+    const isDue = !isShuttingDown() && performance.now() >= dueAt;
     if (!this.#reader.view?.state.unreplicated || !isDue || !isHub()) return;
     const name = `The JetStream stream ${this.#stream.name}`;
     this.#replicateAt = Infinity;
@@ -201,21 +192,21 @@ export class StreamSync {
       const isDenied = error instanceof NoJetStreamError;
       this.#replicateAt = performance.now() + (isDenied ? UNAVAILABLE_RETRY_MS : READ_INTERVAL_MS);
       const text = `${name} has only one replica, so the loss of its server can lose data. It gets three as soon as NATS allows that: ${(error as Error).message}`;
-      if (dueAt === 0 && this.#phase === 'running') log(text, 'warning');
+      if (dueAt === 0 && !isShuttingDown()) log(text, 'warning');
     }
   }
 
   async #write(): Promise<void> {
-    const { isHub } = this.#options;
+    const { isHub, isShuttingDown } = this.#options;
     const writer = this.#writer;
-    const isDue = () => this.#phase === 'running' && writer.isCheckpointDue(isHub());
+    const isDue = () => !isShuttingDown() && writer.isCheckpointDue(isHub());
     try {
-      const isResponsible = isHub() || this.#phase !== 'running';
+      const isResponsible = isHub() || isShuttingDown();
       if (isResponsible || writer.countMissing(this.#versions[0]) > 0) await writer.append();
       if (isDue()) await writer.compact(isDue);
     } finally {
       // This also makes room in a full stream.
-      if (this.#phase === 'running') await writer.deleteReplaced(APPEND_INTERVAL_MS);
+      if (!isShuttingDown()) await writer.deleteReplaced(APPEND_INTERVAL_MS);
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { GossipProgress } from '../../../node/api/service-status.ts';
+import { waitForCallback } from '../../common/sleep.ts';
 
 interface Waiter {
   test(progress: GossipProgress): boolean;
@@ -49,17 +50,11 @@ export class ProgressTracker {
     signal?.throwIfAborted();
     if (test(this.#current)) return;
     this.ended.throwIfAborted();
-    let waiter!: Waiter;
-    const onAbort = () => waiter.reject(signal?.reason);
-    try {
-      await new Promise<void>((resolve, reject) => {
-        this.#waiters.add((waiter = { test, resolve, reject }));
-        signal?.addEventListener('abort', onAbort);
-      });
-    } finally {
-      this.#waiters.delete(waiter);
-      signal?.removeEventListener('abort', onAbort);
-    }
+    await waitForCallback<void>((resolve, reject) => {
+      const waiter = { test, resolve, reject };
+      this.#waiters.add(waiter);
+      return () => this.#waiters.delete(waiter);
+    }, signal);
   }
 }
 

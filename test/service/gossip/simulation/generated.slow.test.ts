@@ -49,12 +49,12 @@ test.each([
     [
       ['ignoreAuthErrorAbort: true,\n', ''],
       [
-        'return gossip.connect(',
-        'wire.connection.closed().then((error) => error && fail(error.message)); $&',
+        'connection?.start();',
+        "connection && this.wire.connection.closed().then((error) => error && send({ type: 'node.stopped', failure: error.message })); $&",
       ],
     ],
   ],
-  ['ready means data', [['context.sources !== void 0 ||', '']]],
+  ['ready means data', [['if (!this.#sources) return false;', 'return false;']]],
 ])('the generated test finds a bug that breaks "%s"', async (rule, edits) => {
   const build = new Build(undefined, [...SMALL_BATCHES, ...edits]);
   let isFound = false;

@@ -169,6 +169,19 @@ test("a new process doesn't catch up with a peer that stops before it has loaded
   expect((await whenReady(process)).hasData).toBe(true);
 });
 
+test.each([
+  ['is missing', false],
+  ['lacks the writes of an outage', true],
+])('a new process waits for a reconnecting peer if the stream %s', async (_, jetstream) => {
+  world = new World(build, { jetstream: 'working' });
+  const source = await world.join({ serve: { jetstream } });
+  source.cut();
+  await world.run(2000);
+  for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 1 });
+  world.scheduler.after(300, () => (source.isCut = false));
+  expect(await whenReady(world.start())).toEqual(COMPLETE);
+});
+
 describe.each(['open', 'fixed'])(
   'a process with %s membership that waits for JetStream',
   (membership) => {

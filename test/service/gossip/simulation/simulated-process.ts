@@ -7,7 +7,13 @@ import type { Host, SimulatedNats } from './simulated-nats.ts';
 export interface ProcessOptions {
   name?: string;
   /** The options of `serve()`. The default is open membership without a disk. */
-  serve?: { nodes?: string[]; id?: string; dataDir?: string; staleness?: number };
+  serve?: {
+    nodes?: string[];
+    id?: string;
+    dataDir?: string;
+    staleness?: number;
+    jetstream?: boolean;
+  };
   /** How far the system clock is ahead. */
   skewMs?: number;
   latencyMs?: number;

@@ -1,0 +1,201 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { NodeDefinition } from '../../node/api/define-node.ts';
+import type { Log } from '../../node/api/log.ts';
+import { RpcError } from '../../node/api/rpc-error.ts';
+import type { ConfiguredNode } from '../../node/runtime/options/command-line.ts';
+import type { NodeExtensions } from '../../node/runtime/run-node.ts';
+import { getNodeDirectory } from '../../node/storage/files.ts';
+import { waitUntilUnlocked } from '../../node/storage/lock.ts';
+import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
+import { NatsTransport, type TransportOptions } from '../../transport/nats/nats-transport.ts';
+import { NodeLock } from '../../transport/nats/node-lock.ts';
+import {
+  TEST_MODE_VARIABLE,
+  withSimulatedPartitions,
+} from '../../transport/nats/simulated-partitions.ts';
+import { subscribeNode } from '../../transport/nats/subscribe-node.ts';
+import { hasStarted } from '../backup/backup.ts';
+import { logClusterEvents } from '../nats/log-cluster-events.ts';
+import { type NodeReport, serveNodeReports } from '../nats/node-report.ts';
+import { createStoppedError, type ServiceContext } from './run-lifecycle.ts';
+import type { ResolvedStartOptions } from './start-options.ts';
+import {
+  createInProcessNode,
+  type InProcessNode,
+  type InProcessNodeOptions,
+} from '../replica/in-process-node.ts';
+
+/** Delay between attempts to connect to NATS. */
+const RETRY_MS = 500;
+
+export interface ReplicaSetup<Definition = NodeDefinition> {
+  definition: Definition;
+  /** The program created from `definition`. */
+  program: ConfiguredNode;
+  extensions: NodeExtensions;
+  /** Their `id` names the node's data directory. */
+  options: ResolvedStartOptions & { log: Log };
+}
+
+/** The steps that the back ends share whose node runs its own machine, alone or in a cluster on NATS. */
+export abstract class ReplicaBackend<Definition extends NodeDefinition = NodeDefinition> {
+  protected readonly setup: ReplicaSetup<Definition>;
+  protected readonly context: ServiceContext;
+  protected nodeIds: EndpointId[];
+  /** Unset without NATS. */
+  protected wire: NatsTransport | undefined;
+  /** Set from `start` on. */
+  protected node: InProcessNode | undefined;
+  /** Unset without NATS, and for a generated ID. */
+  #lock: NodeLock | undefined;
+  /** Types of one-way messages, which get no reply even if they have a `msg_id`. */
+  readonly #oneWayTypes: Set<string>;
+
+  constructor(setup: ReplicaSetup<Definition>, context: ServiceContext) {
+    const { program, options } = (this.setup = setup);
+    this.context = context;
+    this.nodeIds = options.nodes === 'auto' ? [context.id] : options.nodes;
+    const specs = Object.entries(program.protocol.specs);
+    this.#oneWayTypes = new Set(specs.flatMap(([type, spec]) => ('reply' in spec ? [] : [type])));
+  }
+
+  async claimId(signal: AbortSignal): Promise<void> {
+    // Other processes expect the lock holder to be subscribed, so this must be the last `await`.
+    await this.#lock?.acquire(signal);
+  }
+
+  start(overrides?: Partial<InProcessNodeOptions>): void {
+    const { id, send, report, hasStopped, isShuttingDown, processMetrics } = this.context;
+    const { program, extensions, options } = this.setup;
+    const { createStore } = extensions;
+    const { wire } = this;
+    this.node = createInProcessNode(program, {
+      ...extensions,
+      ...(createStore && {
+        createStore: (storeLog) => processMetrics.instrumentStore(createStore(storeLog)),
+      }),
+      nodeId: id,
+      nodeIds: this.nodeIds,
+      log: options.log,
+      isShuttingDown,
+      send: (message, msgId) => wire?.send(message, msgId),
+      onStart: () => void this.onNodeStarted(),
+      onEnd: (failure) => send({ type: 'node.stopped', ...(failure && { failure }) }),
+      ...overrides,
+    });
+    if (!wire) return;
+    serveNodeReports(wire, report);
+    const onMessage = (message: unknown) => hasStopped() || this.deliver(message);
+    // Under the test harness, partitions can block direct messages.
+    const onDirectMessage = process.env[TEST_MODE_VARIABLE]
+      ? withSimulatedPartitions(wire, id, onMessage)
+      : onMessage;
+    subscribeNode(wire, id, { onDirectMessage, onClusterRequest: onMessage });
+  }
+
+  announce(address: string | undefined, warnsAboutMemory = !this.hasDisk): void {
+    const { definition, program, options } = this.setup;
+    const { id, report, hasStopped } = this.context;
+    if (program.stores && warnsAboutMemory) {
+      const advice = Object.hasOwn(options, 'postgres')
+        ? 'The postgres option is undefined. If it comes from an environment variable, set that variable.'
+        : 'To persist it, set --data-dir (or dataDir in serve()).';
+      const risk = this.wire ? 'if all processes stop' : 'when the process exits';
+      options.log(`Data is stored in memory only and will be lost ${risk}. ${advice}`, 'warning');
+    }
+    const formatReadyMessage = ({ ready, service }: NodeReport) => {
+      if (address === undefined && !ready) return undefined;
+      const members = service?.members ?? this.nodeIds;
+      const name = members.length > 1 ? `${id} of ${members.join(', ')}` : id;
+      const readiness = address === undefined ? 'is ready' : `is listening on ${address}`;
+      return `${definition.actors ?? program.name}: ${name} ${readiness}`;
+    };
+    const getReport = () => (hasStopped() ? undefined : report());
+    void logClusterEvents(this.wire, getReport, options.log, formatReadyMessage);
+  }
+
+  deliver(message: unknown, onReply?: (reply: Body) => void): void {
+    const { node, context } = this;
+    if (!node) throw new RpcError('temporarily-unavailable', 'This node is still starting');
+    if (context.hasStopped()) throw createStoppedError();
+    const { src: dest, body } = (message ?? {}) as Partial<Message>;
+    if (body?.msg_id !== undefined && !this.#oneWayTypes.has(body.type)) {
+      const { type } = body; // Capture only the type, so that the body can be garbage collected.
+      node.expectReply(message as Message, (reply, since) => {
+        context.requestMetrics.recordResponse(type, reply, since);
+        const held = this.holdReply?.();
+        if (!held) onReply?.(reply);
+        else if (onReply) void held.then(() => onReply(reply));
+        else void held.then(() => node.send({ src: context.id, dest: dest!, body: reply }));
+        return onReply !== undefined || held !== undefined;
+      });
+    }
+    node.receive(message);
+  }
+
+  async getMetrics() {
+    const snapshot = this.node?.snapshot();
+    return (snapshot && (await this.setup.definition.metrics?.(snapshot as never))) ?? [];
+  }
+
+  async release(): Promise<void> {
+    await this.node?.release();
+  }
+
+  async stop(): Promise<void> {
+    await this.node?.stop();
+    this.onNodeStopped?.();
+    await this.wire?.close();
+  }
+
+  /** Returns a promise if the next reply has to wait for it. */
+  protected holdReply?(): Promise<void> | undefined;
+
+  protected onNodeStopped?(): void;
+
+  protected async onNodeStarted(): Promise<void> {
+    if (this.wire) await this.wire.waitForSubscriptions(); // A rejected subscription fails the start.
+    this.context.send({ type: 'node.started' });
+  }
+
+  /** Waits until the data directory is free. Returns whether the node is new to its cluster. */
+  protected async checkDisk(): Promise<boolean> {
+    const { dataDir } = this.setup.program;
+    const { id: directoryName, nodes } = this.setup.options;
+    if (dataDir) await waitUntilUnlocked(getNodeDirectory(dataDir, directoryName));
+    return nodes === 'auto' || !(dataDir && hasStarted(dataDir, directoryName));
+  }
+
+  protected get hasDisk(): boolean {
+    return this.setup.extensions.createStore !== undefined;
+  }
+
+  /**
+   * Sets `wire` if the node uses NATS. It retries while the server is unavailable, because nodes may
+   * start before the server does after a power failure.
+   */
+  protected async connectToNats(signal: AbortSignal, transportOptions?: TransportOptions) {
+    const { nats, cluster, nodes, log } = this.setup.options;
+    const { id, send } = this.context;
+    if (nats === undefined) return { hadOutage: false };
+    let problem: string | undefined;
+    while (!this.wire) {
+      try {
+        this.wire = await NatsTransport.connect(nats, cluster, id, log, transportOptions);
+      } catch (error) {
+        if (!(error instanceof UsageError && error.isRetryable)) throw error;
+        if (error.message !== problem) log(`Waiting for the NATS server: ${error.message}`);
+        problem = error.message;
+        await delay(RETRY_MS, undefined, { signal });
+      }
+    }
+    if (signal.aborted) await this.wire.close(); // `stop` may have run during the attempt.
+    signal.throwIfAborted();
+    if (nodes !== 'auto') {
+      this.#lock = new NodeLock(this.wire, id, log);
+      this.#lock.onReplaced = (failure) => send({ type: 'node.stopped', failure });
+    }
+    return { hadOutage: problem !== undefined };
+  }
+}
