@@ -251,3 +251,20 @@ test("a callback's reply doesn't overtake its earlier event", async () => {
   await flushPromises();
   expect(feeds.view('1').context).toEqual({ seen: 'ABR' });
 });
+
+test("an action's event to a promise doesn't wait behind that promise's result", async () => {
+  const note = assign(({ context, event }: any) => ({
+    seen: [...context.seen, event.snapshot.status],
+  }));
+  const machine = createMachine({
+    context: { seen: [] },
+    invoke: { id: 'job', src: fromPromise(async () => {}), onSnapshot: { actions: note } },
+    entry: ({ self }: any) => self.send({ type: 'poke' }),
+    on: {
+      poke: { actions: ({ self }: any) => self.getSnapshot().children.job.send({ type: 'hello' }) },
+    },
+  } as never);
+  const jobs = new ActorHostFixture(machine);
+  await jobs.start('1');
+  expect(jobs.view('1').context).toEqual({ seen: ['active', 'active'] });
+});

@@ -150,7 +150,7 @@ export class SystemCache {
       runInContext: this.#runInContext,
       getDelayStart,
       send: (effectEvent) => {
-        const { to, from = to, event } = effectEvent;
+        const { to, from = '', event } = effectEvent;
         if (this.#isInterrupting) return;
         if (FAILURE_EVENTS.has(event.type) && isShuttingDown?.()) return this.#interrupt(to);
         const result = getOwn(PROMISE_RESULTS, event.type);
