@@ -80,7 +80,7 @@ export interface PersistedActor {
   before?: PersistedActor | undefined;
   /** The version whose format the actor has, if it has no `steps` and another version has run it. */
   formatVersion?: string | undefined;
-  /** What the `migrate` functions of earlier releases did to the actor, earliest version first. It is only read. */
+  /** What `migrate` functions did to the actor, earliest version first. Only in data written before 0.1.0. */
   lineage?: readonly LineageEntry[] | undefined;
   /** The keys of the `MigrationSteps` that a resumable actor's data has, if its module has such a table. */
   steps?: readonly string[] | undefined;
