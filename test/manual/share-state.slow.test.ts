@@ -14,6 +14,9 @@ import { waitUntil } from '../support/wait-until.ts';
 const root = join(import.meta.dirname, '../..');
 const page = readPage('docs/tutorials/share-state.md');
 
+/** At full size, one block of commands installs and builds the clone. */
+const COMMAND_TIMEOUT_MS = isThorough ? 600_000 : 200_000;
+
 /** The tutorial's ports are 3001 to 3008, those plus 1000, and 4333. */
 const PORTS = [1, 2, 3, 4, 5, 6, 7, 8]
   .flatMap((index) => [3000 + index, 4000 + index])
@@ -48,9 +51,11 @@ function openShell(cwd: string) {
       output.stdout = '';
       shell.stdin.write(`{\n${commands}\n} < /dev/null; printf '\\nstatus %s\\n' $?\n`);
       const hasEnded = () => /\nstatus (\d+)\n$/.exec(output.stdout) ?? undefined;
-      const [, status] = await waitUntil(hasEnded, commands, 200_000).catch(({ message }) => {
-        throw new Error(`${message}\n${output.stderr}`);
-      });
+      const [, status] = await waitUntil(hasEnded, commands, COMMAND_TIMEOUT_MS).catch(
+        ({ message }) => {
+          throw new Error(`${message}\n${output.stderr}`);
+        },
+      );
       return { status: Number(status), stdout: output.stdout };
     },
     /** Kills the shell's process group, which includes its jobs. */
@@ -77,37 +82,41 @@ const QUICK_NPM_CI = `npm() {
 }`;
 
 describeOnNats('the tutorial "Share state between web servers"', () => {
-  test('works from a clone that is not installed, and prints what it shows', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'tutorial-'));
-    const shell = openShell(folder);
-    try {
-      createClone(join(folder, 'maelstate'));
-      if (!isThorough) await shell.run(QUICK_NPM_CI);
-      const blocks = parseCodeBlocks(await movePorts(page));
-      for (const [index, block] of blocks.entries()) {
-        const name = getFileName(block);
-        if (name) writeFileSync(join(folder, 'app', name), block.text);
-        if (block.language !== 'sh') continue;
-        const shown = blocks[index + 1]?.language === 'log' ? blocks[index + 1]!.text : '';
-        let result = await shell.run(block.text);
-        expect([block.text, result.status, shell.output]).toEqual([block.text, 0, shell.output]);
-        // On a busy host, gossip can take longer than the reader's pause before a read.
-        if (/^sleep |^tail /m.test(block.text)) {
-          const read = block.text.split('\n').at(-1)!;
-          await waitUntil(
-            async () => (result = await shell.run(read)).stdout.includes(shown),
-            shown,
-          );
+  test(
+    'works from a clone that is not installed, and prints what it shows',
+    async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'tutorial-'));
+      const shell = openShell(folder);
+      try {
+        createClone(join(folder, 'maelstate'));
+        if (!isThorough) await shell.run(QUICK_NPM_CI);
+        const blocks = parseCodeBlocks(await movePorts(page));
+        for (const [index, block] of blocks.entries()) {
+          const name = getFileName(block);
+          if (name) writeFileSync(join(folder, 'app', name), block.text);
+          if (block.language !== 'sh') continue;
+          const shown = blocks[index + 1]?.language === 'log' ? blocks[index + 1]!.text : '';
+          let result = await shell.run(block.text);
+          expect([block.text, result.status, shell.output]).toEqual([block.text, 0, shell.output]);
+          // On a busy host, gossip can take longer than the reader's pause before a read.
+          if (/^sleep |^tail /m.test(block.text)) {
+            const read = block.text.split('\n').at(-1)!;
+            await waitUntil(
+              async () => (result = await shell.run(read)).stdout.includes(shown),
+              shown,
+            );
+          }
+          const missing = shown.split('\n').filter((line) => !isPrinted(line, result.stdout));
+          expect({ missing, result }).toEqual({ missing: [], result });
         }
-        const missing = shown.split('\n').filter((line) => !isPrinted(line, result.stdout));
-        expect({ missing, result }).toEqual({ missing: [], result });
+        expect(shell.output.stderr.match(/No peer has confirmed/g)).toHaveLength(2);
+      } finally {
+        shell.close();
+        rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
       }
-      expect(shell.output.stderr.match(/No peer has confirmed/g)).toHaveLength(2);
-    } finally {
-      shell.close();
-      rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
-    }
-  }, 600_000);
+    },
+    3 * COMMAND_TIMEOUT_MS,
+  );
 
   it('needs at most 20 lines for the shared state, and no casts', () => {
     const [shared = [], server = []] = parseCodeBlocks(page)
