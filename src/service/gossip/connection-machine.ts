@@ -48,8 +48,8 @@ interface ConnectionContext extends ConnectionInput {
   loggedErrors: readonly string[];
 }
 
-/** The client's status events, and the moment at which the node subscribes. */
-type ConnectionEvent = Status | { type: 'node.subscribing' };
+/** The client's status events, and those of the node. */
+type ConnectionEvent = Status | { type: 'node.subscribing' | 'handover.stalled' };
 
 type Address = Omit<Member, 'log'>;
 
@@ -74,7 +74,8 @@ function describeOutage(wire: NatsTransport, event: ConnectionEvent): string {
   const denial = event.type === 'error' && getDenial(event.error);
   if (denial) return `no permission for ${denial.subject}`;
   const server = event.type === 'disconnect' ? event.server : wire.connection.getServer();
-  return event.type === 'ping' ? `${server} does not respond` : server;
+  const isSilent = event.type === 'ping' || event.type === 'handover.stalled';
+  return isSilent ? `${server} does not respond` : server;
 }
 
 const getWire = ({ context }: { context: ConnectionContext }) => context.wire;
@@ -203,6 +204,7 @@ export const connectionMachine = setup({
               target: '.denied',
               actions: handleError,
             },
+            'handover.stalled': 'forcingReconnect',
             ping: [
               {
                 guard: { type: 'missedTooManyPings', params: getPendingPings },

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { EndpointId } from '../../node/wire/message.ts';
 import { raceTasks } from '../common/any-signal.ts';
 import { listReports } from '../nats/node-report.ts';
@@ -19,6 +20,13 @@ const UPLOAD_STEP_BYTES = 2 * 1024 * 1024;
 const measureHandover = ({ progress, wire }: GossipNode) =>
   `${progress.current.handoverSteps ?? 0} ${Math.floor(wire.unconfirmedBytes / UPLOAD_STEP_BYTES)}`;
 
+/** Returns whether the connection is open, but NATS doesn't respond to a ping within a round. */
+async function isClogged({ wire }: GossipNode): Promise<boolean> {
+  if (!wire.isOpen) return false;
+  const response = wire.connection.flush().catch(() => {});
+  return (await Promise.race([response, delay(LOOKUP_INTERVAL_MS, true, { ref: false })])) === true;
+}
+
 /**
  * Waits for a stopping node's peers to have its log, as long as that advances or a peer may return.
  * Returns whether a peer has confirmed that it has the log.
@@ -27,10 +35,11 @@ export async function handOver(node: GossipNode, signal: AbortSignal): Promise<b
   const { wire, membership, hasDisk, progress, stream, isSettled } = node;
   /** The peers that have reported since the handover started, and that weren't stopping too. */
   let stayingPeers: EndpointId[] | undefined;
-  let [mark, stalledMs] = ['', 0];
+  let [mark, stalledMs, hasReconnected] = ['', 0, false];
+  const isStored = () => hasDisk || stream?.missingCount === 0;
 
   function needsPeerThatMayReturn({ peers }: Lookups): boolean {
-    if (hasDisk || stream?.missingCount === 0) return false;
+    if (isStored()) return false;
     if (!isSettled() || !stayingPeers) return true;
     // Of two stopping processes that confirm each other's entries, at least one knows that the other stops.
     if (peers.some(({ id, presence }) => presence === 'running' && stayingPeers!.includes(id)))
@@ -43,6 +52,12 @@ export async function handOver(node: GossipNode, signal: AbortSignal): Promise<b
   async function requestConfirmations(stop: AbortSignal): Promise<boolean> {
     for await (const lookups of lookUpMembers(node, stop)) {
       const { peers, isNewRound } = lookups;
+      // The peers' responses can be queued behind a large message, which a new connection drops.
+      const isLastRound = isNewRound && stalledMs + LOOKUP_INTERVAL_MS >= HANDOVER_TIMEOUT_MS;
+      if (isLastRound && !hasReconnected && !isStored() && (await isClogged(node))) {
+        if (!stop.aborted) node.reconnect();
+        [mark, hasReconnected] = ['', true];
+      }
       const previous = mark;
       mark = measureHandover(node);
       stalledMs = mark === previous ? stalledMs + Number(isNewRound) * LOOKUP_INTERVAL_MS : 0;

@@ -6,7 +6,9 @@ import { SERVER_FAULTS } from './simulated-nats.ts';
 
 // To follow one scenario: VERBOSE=1 SEED=7 npm run jest -- simulation/generated.slow -t 'seed 7$'
 const firstSeed = Number(process.env['SEED'] ?? 1);
-const seeds = Array.from({ length: runs(25, 500) }, (_, index) => firstSeed + index);
+const range = Array.from({ length: runs(25, 500) }, (_, index) => firstSeed + index);
+// With seed 191, a large copy clogs the incoming link of a stopping process.
+const seeds = [...new Set([...range, 191])];
 
 describe('gossip services under random faults, in simulated time', () => {
   const build = new Build(undefined, SMALL_BATCHES);

@@ -76,6 +76,28 @@ describe.each(['open', 'fixed'])('a process with %s membership that stops', (mem
     expect(leaver.grep(/No peer has confirmed/)).toHaveLength(1);
   });
 
+  // A frozen connection holds a fixed ID for longer than a stop waits.
+  const faults = membership === 'open' ? ['clogged', 'frozen'] : ['clogged'];
+  test.each(faults)('replaces a connection that is %s', async (fault) => {
+    const [peer, leaver] = await startCluster(2, { bytesPerMs: 20 });
+    if (fault === 'frozen') world.nats.freeze(leaver);
+    else {
+      const { node } = await leaver.getStatus();
+      world.nats.redeliver(`maelstate.default.${node}.copies`, Buffer.from('{}'.padEnd(1e6)));
+    }
+    await leaver.put({ last: 1 });
+    await stop(leaver);
+    expect([await peer.readKeys(), leaver.grep(/No peer/)]).toEqual([['last'], []]);
+  });
+
+  test('reconnects only once if NATS hangs', async () => {
+    const [, leaver] = await startCluster(2);
+    world.nats.fail('hung');
+    await leaver.put({ last: 1 });
+    expect(await stop(leaver)).toBeLessThan(7.5);
+    expect(leaver.grep(/No peer has confirmed/)).toHaveLength(1);
+  });
+
   test('waits for its only peer to reconnect', async () => {
     const [peer, leaver] = await startCluster(2);
     cutFor(peer, membership === 'open' ? 2000 : 700);
