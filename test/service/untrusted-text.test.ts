@@ -8,7 +8,7 @@ import { createLog } from '../../src/node/runtime/log.ts';
 import { PromiseMetrics } from '../../src/service/actors/host/environment/promise-metrics.ts';
 import { actorRef } from '../../src/service/actors/api/reference.ts';
 import { sendEvents } from '../../src/service/http/event-stream.ts';
-import { counterMetric, formatPrometheusText } from '../../src/service/common/metric.ts';
+import { formatPrometheusText } from '../../src/service/common/metric.ts';
 
 const RAW = 'a\u001B[2J\r\n\u009B\u202Eb';
 const ESCAPED = String.raw`a\u001b[2J\r\n\u009b\u202eb`;
@@ -20,7 +20,9 @@ const parseSamples = (text: string) => text.split('\n').filter((line) => /^[^#]/
 
 function formatEvents(...events: string[]): string[] {
   const samples = events.map((event) => ({ labels: { event }, value: 1 }));
-  return parseSamples(formatPrometheusText([counterMetric('x', 'Help.', samples)]));
+  return parseSamples(
+    formatPrometheusText([{ name: 'maelstate_x', type: 'counter', help: 'Help.', samples }]),
+  );
 }
 
 test.each([

@@ -5,7 +5,6 @@ import type { Metric } from '../../node/api/metric.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { monitorEventLoopStalls } from '../../node/runtime/event-loop-stalls.ts';
-import { now } from '../../node/runtime/process-environment.ts';
 import type { Body, Message } from '../../node/wire/message.ts';
 import { type HttpServerOptions, listen } from '../../transport/http/listen.ts';
 import { realClock } from '../common/fake-timers.ts';
@@ -80,7 +79,7 @@ export async function runLifecycle(
 ): Promise<RunningService> {
   const { id, actors, port, log } = options;
   const processMetrics = new ProcessMetrics();
-  const requestMetrics = new RequestMetrics(Object.keys(program.protocol.specs), now);
+  const requestMetrics = new RequestMetrics(Object.keys(program.protocol.specs));
   const send = (event: LifecycleEvent) => lifecycle.send(event);
   const hasStopped = () => lifecycle.getSnapshot().status !== 'active';
   const isShuttingDown = () => lifecycle.getSnapshot().hasTag('shuttingDown');

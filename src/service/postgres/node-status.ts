@@ -1,7 +1,7 @@
 import type { Metric } from '../../node/api/metric.ts';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
 import type { ActorProgram } from '../actors/backend/actor-storage.ts';
-import { gaugeMetric } from '../common/metric.ts';
+import { byLabel, toMetrics } from '../common/metric.ts';
 import type { Owner } from './owner/owner.ts';
 import type { Shard } from './shard.ts';
 import { ENGINE_VERSION, STATE_VERSION } from './tables/header.ts';
@@ -77,9 +77,6 @@ export async function getShardMetrics(
     return parts.length === shards.length ? [{ ...metric, samples }] : [];
   });
   if (!isSharded) return metrics;
-  const owned = shards.map(({ isLocal }, shard) => ({
-    labels: { shard: `${shard}` },
-    value: Number(isLocal),
-  }));
-  return [...metrics, gaugeMetric('shard_owned', 'Whether this process owns the shard.', owned)];
+  const owned = shards.map(({ isLocal }, index) => [`${index}`, isLocal] as const);
+  return [...metrics, ...toMetrics({ shard_owned: byLabel('shard', owned) })];
 }

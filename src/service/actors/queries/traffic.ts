@@ -1,6 +1,7 @@
-import type { Metric } from '../../../node/api/metric.ts';
-import { counterMetric, gaugeMetric } from '../../common/metric.ts';
+import type { Metric, Sample } from '../../../node/api/metric.ts';
+import { byLabel, toMetrics } from '../../common/metric.ts';
 import type { HostedActorsState } from '../state/stored-state.ts';
+import { getDeliveryStatus } from '../state/delivery.ts';
 
 /** The number of events of one type that were sent to or received from a machine. */
 export interface Traffic {
@@ -23,42 +24,20 @@ export function listTrafficCounts({ traffic }: Pick<HostedActorsState, 'traffic'
 
 /** Returns Prometheus metrics for events between actors. */
 export function getDeliveryMetrics(state: Pick<HostedActorsState, 'traffic' | 'sent'>): Metric[] {
-  const counts = listTrafficCounts(state);
-  const toSamples = (directions: readonly Traffic['way'][], label: string) =>
-    counts.flatMap(({ way, machine, event, count: value }) => {
-      const labels = {
-        [label]: machine,
-        event,
-        ...(way !== 'to' && { result: RESULT_LABELS[way] }),
-      };
-      return directions.includes(way) ? [{ labels, value }] : [];
-    });
-  const undelivered = { waiting: 0, refused: 0 };
-  for (const [, deliveries] of state.sent.entries()) {
-    for (const { problem } of deliveries) {
-      undelivered[problem === undefined ? 'waiting' : 'refused']++;
-    }
+  const sent: Sample[] = [];
+  const received: Sample[] = [];
+  for (const { way, machine, event, count: value } of listTrafficCounts(state)) {
+    if (way === 'to') sent.push({ labels: { to: machine, event }, value });
+    else received.push({ labels: { from: machine, event, result: RESULT_LABELS[way] }, value });
   }
-  const samples = Object.entries(undelivered).map(([status, value]) => {
-    return { labels: { status }, value };
+  const undelivered = { waiting: 0, refused: 0 };
+  for (const [, deliveries] of state.sent)
+    for (const delivery of deliveries) undelivered[getDeliveryStatus(delivery)]++;
+  return toMetrics({
+    events_sent_total: sent,
+    events_received_total: received,
+    undelivered_events: byLabel('status', Object.entries(undelivered)),
   });
-  return [
-    counterMetric(
-      'events_sent_total',
-      'Total number of events sent to other durable actors.',
-      toSamples(['to'], 'to'),
-    ),
-    counterMetric(
-      'events_received_total',
-      'Total number of events received from other durable actors, by result.',
-      toSamples(['from', 'ignored', 'refused'], 'from'),
-    ),
-    gaugeMetric(
-      'undelivered_events',
-      'Number of events in the outbox: pending (waiting) or dead letters (refused).',
-      samples,
-    ),
-  ];
 }
 
 const RESULT_LABELS = { from: 'taken', ignored: 'ignored', refused: 'refused' } as const;

@@ -53,6 +53,9 @@ export function findSizeProblem(type: string, text: string): string | undefined 
   return `Cannot send "${type}": the event is ${bytes} bytes, which exceeds the limit of ${MAX_BYTES} bytes for events between actors`;
 }
 
+export const getDeliveryStatus = ({ problem }: Delivery) =>
+  problem === undefined ? 'waiting' : 'refused';
+
 export const decodeSentEvent = ({ event }: Pick<SentEvent, 'event'>): AnyEventObject =>
   unpack(event);
 

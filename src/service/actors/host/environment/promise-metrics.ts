@@ -1,5 +1,5 @@
 import type { Metric } from '../../../../node/api/metric.ts';
-import { counterMetric, gaugeMetric } from '../../../common/metric.ts';
+import { toMetrics } from '../../../common/metric.ts';
 
 /** Statistics for one named promise actor since the process started. */
 interface PromiseCounters {
@@ -35,37 +35,16 @@ export class PromiseMetrics {
   }
 
   get metrics(): Metric[] {
-    const series = Array.from(this.#counts, ([name, counts]) => {
-      return { label: { promise: name }, counts };
+    const sample = (field: keyof PromiseCounters, labels?: { result: string }) =>
+      Array.from(this.#counts, ([promise, counts]) => ({
+        labels: { promise, ...labels },
+        value: counts[field],
+      }));
+    return toMetrics({
+      promises_total: (['done', 'error'] as const).flatMap((result) => sample(result, { result })),
+      promise_seconds_total: sample('seconds'),
+      promises_running: sample('running'),
+      promises_waiting: sample('waiting'),
     });
-    const toSamples = (field: keyof PromiseCounters) =>
-      series.map(({ label, counts }) => ({ labels: label, value: counts[field] }));
-    const settledSamples = series.flatMap(({ label, counts }) =>
-      (['done', 'error'] as const).map((result) => {
-        return { labels: { ...label, result }, value: counts[result] };
-      }),
-    );
-    return [
-      counterMetric(
-        'promises_total',
-        'Total number of invoked promises that settled, by result. Includes errors that the machine handled.',
-        settledSamples,
-      ),
-      counterMetric(
-        'promise_seconds_total',
-        'Total run time of settled promises, in seconds.',
-        toSamples('seconds'),
-      ),
-      gaugeMetric(
-        'promises_running',
-        'Number of promises currently running.',
-        toSamples('running'),
-      ),
-      gaugeMetric(
-        'promises_waiting',
-        'Number of promises queued because of a concurrency limit.',
-        toSamples('waiting'),
-      ),
-    ];
   }
 }
