@@ -1,3 +1,5 @@
+import { TaskQueue } from '../../common/task-queue.ts';
+
 /** How long one chunk runs before it yields to the event loop. */
 const CHUNK_MS = 2;
 
@@ -5,14 +7,14 @@ const CHUNK_MS = 2;
  * Loops run sequentially, because concurrent loops would block the event loop for several chunks in
  * a row.
  */
-let queueTail: Promise<void> = Promise.resolve();
+const loops = new TaskQueue();
 
 /**
  * Calls `visit` for each item, yielding to the event loop about every 2 ms. Stops early if `visit`
  * returns `false`.
  */
 export function forEachChunked<T>(items: Iterable<T>, visit: (item: T) => unknown): Promise<void> {
-  const result = queueTail.then(async () => {
+  return loops.run(async () => {
     let deadline = performance.now() + CHUNK_MS;
     for (const item of items) {
       if (visit(item) === false) return;
@@ -21,6 +23,4 @@ export function forEachChunked<T>(items: Iterable<T>, visit: (item: T) => unknow
       deadline = performance.now() + CHUNK_MS;
     }
   });
-  queueTail = result.catch(() => {}); // The caller receives the error through the returned promise.
-  return result;
 }

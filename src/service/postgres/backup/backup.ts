@@ -1,6 +1,5 @@
 import { TransformStream, type TransformStreamDefaultController } from 'node:stream/web';
 import { readPages } from './read-pages.ts';
-import { QueueTimeoutError } from '../connection/task-queue.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { createBackup } from '../../../replication/raft/backup.ts';
 import type { ActorProgram } from '../../actors/backend/actor-storage.ts';
@@ -11,6 +10,7 @@ import type { Query } from '../connection/database.ts';
 import { readUnsharded } from '../shards/merge-shards.ts';
 import { decodeState, ENGINE_VERSION, STATE_VERSION } from '../tables/header.ts';
 import type { Tables } from '../tables/schema.ts';
+import { QueueTimeoutError } from '../connection/database-error.ts';
 
 /** How long a backup waits for its reader to take a page. The server would end the transaction after 30 seconds. */
 const READER_TIMEOUT_MS = 25_000;

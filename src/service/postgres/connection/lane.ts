@@ -1,7 +1,7 @@
-import { TaskQueue } from './task-queue.ts';
 import { withTimeout } from './timing.ts';
-import { TransientError, DatabaseError } from './database-error.ts';
+import { TransientError, DatabaseError, QueueTimeoutError } from './database-error.ts';
 import { CONNECT_TIMEOUT_MS, destroyConnection, type PostgresConnection } from './pool.ts';
+import { TaskQueue } from '../../common/task-queue.ts';
 
 /** Delay before the next connection attempt. It doubles after each failure. */
 const MIN_BACKOFF_MS = 50;
@@ -57,13 +57,14 @@ export class Lane {
 
   /** Runs `work`, which must call `discard` if it leaves the connection broken or in a transaction. */
   run<T>(work: (connection: PostgresConnection) => Promise<T>, waitMs: number): Promise<T> {
-    return this.#queue.run(async () => {
+    const task = async () => {
       try {
         return await work(this.#connection ?? (await this.#connect()));
       } finally {
         if (!this.#isReserved) this.#release();
       }
-    }, waitMs);
+    };
+    return this.#queue.run(task, { ms: waitMs, Error: QueueTimeoutError });
   }
 
   /** Closes the connection, which also fails the statement in progress. */
