@@ -1,29 +1,15 @@
 /** Resolves after `ms`, or when the signal is aborted. */
-export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal?.aborted) return resolve();
-    const finish = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', finish);
-      resolve();
-    };
-    const timer = setTimeout(finish, ms);
-    signal?.addEventListener('abort', finish);
-  });
-}
+export const sleep = (ms: number, signal?: AbortSignal): Promise<void> =>
+  waitForCallback<void>((resolve) => {
+    const timer = setTimeout(resolve, ms);
+    return () => clearTimeout(timer);
+  }, signal).catch(() => {});
 
 /** Settles like `promise`, or rejects with the signal's reason if the signal is aborted first. */
 export function raceWithAbort<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return promise;
-  let onAbort = () => {};
-  const aborted = new Promise<never>((_, reject) => {
-    onAbort = () => reject(signal.reason);
-    if (signal.aborted) onAbort();
-    signal.addEventListener('abort', onAbort);
-  });
-  return Promise.race([aborted, promise]).finally(() =>
-    signal.removeEventListener('abort', onAbort),
-  );
+  promise.catch(() => {}); // The signal may have aborted already.
+  return waitForCallback((resolve, reject) => (promise.then(resolve, reject), () => {}), signal);
 }
 
 /** Registers callbacks, and returns the function that removes them. */
