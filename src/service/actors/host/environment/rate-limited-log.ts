@@ -1,5 +1,6 @@
 import type { Level } from '../../../../node/api/log.ts';
 import type { HostEnvironment } from './host-environment.ts';
+import { memoize } from '../../../common/memoize.ts';
 
 const MAX_LINES_PER_WINDOW = 10;
 const WINDOW_MS = 3600 * 1000;
@@ -7,10 +8,9 @@ const WINDOW_MS = 3600 * 1000;
 const MAX_WINDOWS = 1000;
 
 /** The current rate-limit window for each key, tracked separately for each logger. */
-const windowsByLogger = new WeakMap<
-  HostEnvironment['logActor'],
-  Map<string, { since: number; times: number }>
->();
+const getWindows = memoize(
+  (_logger: object) => new Map<string, { since: number; times: number }>(),
+);
 
 /**
  * Logs a message about an actor, at most 10 times per hour for each distinct `key`. One bug can
@@ -23,15 +23,11 @@ export function logRateLimited(
   level: Level,
   key = message,
 ): void {
-  const windows =
-    windowsByLogger.get(logActor) ?? new Map<string, { since: number; times: number }>();
-  windowsByLogger.set(logActor, windows);
-  const previous = windows.get(key);
-  const isNewWindow = !previous || now() - previous.since > WINDOW_MS;
-  const { since, times } = isNewWindow
-    ? { since: now(), times: 1 }
-    : { ...previous, times: previous.times + 1 };
-  const [oldest = key] = windows.set(key, { since, times }).keys();
+  const windows = getWindows(logActor);
+  let window = windows.get(key);
+  if (!window || now() - window.since > WINDOW_MS) window = { since: now(), times: 0 };
+  const times = ++window.times;
+  const [oldest = key] = windows.set(key, window).keys();
   if (windows.size > MAX_WINDOWS) windows.delete(oldest);
   if (times <= MAX_LINES_PER_WINDOW) logActor(actorId, message, level);
   else if (times === MAX_LINES_PER_WINDOW + 1)

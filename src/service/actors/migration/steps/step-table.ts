@@ -5,6 +5,7 @@ import { isResumable, type PersistedActor } from '../../state/persisted-actor.ts
 import { MigrationBlockedError } from '../../system/restore.ts';
 import { isPlainObject } from '../../values/properties.ts';
 import { hasLowerNumber, isVersionNumber } from '../versions/version-number.ts';
+import { memoize } from '../../../common/memoize.ts';
 
 /*
  * Each actor stores the steps that its data has, and runs only under a module with exactly those
@@ -40,19 +41,16 @@ export function getStepTable({ migrate }: MachineModule = {}): MigrationSteps | 
   return keys.length === 0 || keys.some(isVersionNumber) ? migrate : undefined;
 }
 
-const stepsByTable = new WeakMap<MigrationSteps, readonly string[]>();
+const sortSteps = memoize((table: MigrationSteps) =>
+  Object.keys(table)
+    .filter((key) => typeof table[key] === 'function')
+    .toSorted(byNumber),
+);
 
 /** Returns the value of `PersistedActor.steps` for the actors that a module runs. */
 export function listSteps(module: MachineModule | undefined): readonly string[] | undefined {
   const table = getStepTable(module);
-  if (!table) return undefined;
-  const steps =
-    stepsByTable.get(table) ??
-    Object.keys(table)
-      .filter((key) => typeof table[key] === 'function')
-      .toSorted(byNumber);
-  stepsByTable.set(table, steps);
-  return steps;
+  return table && sortSteps(table);
 }
 
 /** @throws InvalidExportError if a step is malformed, or is for a later version than the machine's */

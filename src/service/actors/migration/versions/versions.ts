@@ -4,8 +4,9 @@ import type { MachineChange } from './machine-change.ts';
 import type { Charts } from '../../store/charts.ts';
 import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';
 import { withPreviousNames, RenameChain } from './renames.ts';
+import { memoize } from '../../../common/memoize.ts';
 
-const serializedOutlines = new WeakMap<MachineOutline, string>();
+const serializeOutline = memoize((outline: MachineOutline) => JSON.stringify(outline));
 
 /**
  * Serializes a machine's outline and its `renamed` map, which together identify a version in the
@@ -15,14 +16,8 @@ export function serializeMachineVersion(
   machine: AnyStateMachine,
   { renamed = {} }: MachineModule = {},
 ): { chart: string; renamed: string } {
-  const names = Object.entries(renamed);
-  const outline = getMachineOutline(machine);
-  const chart = serializedOutlines.get(outline) ?? JSON.stringify(outline);
-  serializedOutlines.set(outline, chart);
-  return {
-    chart,
-    renamed: names.length > 0 ? JSON.stringify(renamed) : '',
-  };
+  const chart = serializeOutline(getMachineOutline(machine));
+  return { chart, renamed: Object.keys(renamed).length > 0 ? JSON.stringify(renamed) : '' };
 }
 
 /** Returns whether a serialized machine version is the currently registered version. */
@@ -41,7 +36,7 @@ export function isCurrentMachineVersion(
 const omitEvents = (key: string, value: unknown) =>
   key === 'events' && Array.isArray(value) ? undefined : value;
 
-const changeCache = new WeakMap<Charts, Map<number, MachineChange>>();
+const getCachedChanges = memoize<Charts, Map<number, MachineChange>>(() => new Map());
 
 /**
  * Returns the change from the registered version `number` to the current machine, or `undefined` if
@@ -58,8 +53,7 @@ export function getMachineChange(
 ): MachineChange | undefined {
   const { current, all } = charts;
   if (number === current) return undefined;
-  const changes = changeCache.get(charts) ?? new Map<number, MachineChange>();
-  changeCache.set(charts, changes);
+  const changes = getCachedChanges(charts);
   const cached = changes.get(number);
   if (cached) return cached;
   // An actor without a version number uses the oldest registered outline, with that version's
