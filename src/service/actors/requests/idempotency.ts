@@ -27,18 +27,20 @@ export interface IdempotencyRecord {
   key: string;
   /** A digest of the request, used to detect reuse of the key for a different request. */
   asked: string;
+  /** Whether an earlier attempt can still arrive, so that a generated key must last like a chosen one. */
+  isRetry?: true;
 }
 
 /**
  * Creates the idempotency record for a command, or returns `undefined` if the command has no key.
  */
 export function createIdempotencyRecord(command: ActorCommand): IdempotencyRecord | undefined {
-  const { type, id, key } = command;
+  const { type, id, key, repeated_after_ms: ageMs } = command;
   if (key === undefined) return undefined;
   const { event, input, packed } = command as PayloadFields;
   const text = toCanonicalJson([type, event, input, packed]);
   const asked = hash('sha256', text, 'base64url').slice(0, 12);
-  return { key: encodeStoredKey(id, key), asked };
+  return { key: encodeStoredKey(id, key), asked, ...(ageMs !== undefined && { isRetry: true }) };
 }
 
 /** Returns whether a command stores its key even if it has no effect. See `markAsUnhandled`. */

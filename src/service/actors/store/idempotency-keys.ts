@@ -32,12 +32,12 @@ export interface ParsedDigest {
 
 /** The idempotency records in the store. Each pair of maps is two generations, and drops the earlier one whole. */
 export interface KeysState {
-  /** The keys that callers chose, and all keys from before store version 6. */
+  /** The keys that callers chose or that a retry stored, and all keys from before store version 6. */
   keys: VersionedMap<string, KeyDigest>;
   earlierKeys: VersionedMap<string, KeyDigest>;
   /** Since version 6: the time at which `keys` began. */
   keysSince?: number;
-  /** Since version 6: the keys that start with `GENERATED_KEY_PREFIX`. */
+  /** Since version 6: the other keys that start with `GENERATED_KEY_PREFIX`. */
   generatedKeys?: VersionedMap<string, KeyDigest>;
   earlierGeneratedKeys?: VersionedMap<string, KeyDigest>;
   /** The time at which `generatedKeys` began, unless it is the first generation. */

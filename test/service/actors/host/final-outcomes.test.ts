@@ -8,7 +8,8 @@ import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts'
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
 
-const HOUR = 3_600_000;
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
 
 /** These three are from the manual. */
 const RETENTION_MS = 24 * HOUR;
@@ -99,7 +100,7 @@ const step = fc.oneof(
     weight: 8,
     arbitrary: fc.record({ request: fc.constantFrom(...REQUESTS), isRetry: fc.boolean() }),
   },
-  { weight: 3, arbitrary: fc.record({ hours: fc.constantFrom(0.001, 1, 7, 9) }) },
+  { weight: 3, arbitrary: fc.record({ hours: fc.constantFrom(0.001, 1, 7, 9, 24) }) },
   { weight: 3, arbitrary: fc.record({ flood: fc.constantFrom('chosen', 'generated') }) },
   { weight: 5, arbitrary: fc.constantFrom('toggle', 'toggle', 'delete', 'delete', 'crash') },
 );
@@ -110,6 +111,8 @@ interface Promised {
   until: number;
   /** The number of floods of generated keys at that time. */
   floods: number;
+  /** If a retry got the outcome, the time until which its first attempt is promised to have no effect. */
+  lateUntil: number | undefined;
 }
 
 /** The oracle knows only the responses, the effects, and the limits in the manual. */
@@ -137,16 +140,21 @@ async function check(steps: readonly Step[], storeVersion = service.version): Pr
       const ageMs = isRetry ? now - (firstSentAt.get(request) as number) : undefined;
       const { reply, isApplied } = await world.attempt(request, ageMs);
       const promised = promises.get(request);
-      // A first attempt that arrives late looks like a new request once its key has been evicted.
-      const isExcused = request.isGenerated && !isRetry && floods - (promised?.floods ?? 0) > 1;
+      // A first attempt has no age, so it looks like a new request once its key is gone.
+      const { lateUntil, floods: earlierFloods = 0 } = promised ?? {};
+      const mayBeGone = lateUntil === undefined ? floods - earlierFloods > 1 : now >= lateUntil;
+      const isExcused = request.isGenerated && !isRetry && mayBeGone;
       const isPromised = promised !== undefined && now < promised.until && !isExcused;
       if (isApplied && isPromised) throw new Error(`${request.key} was applied after its outcome`);
-      if (reply.code === 0 && !(request.isGenerated && floods > 1)) throw reply;
+      const mayBeUnknown =
+        request.isGenerated && (floods > 1 || (ageMs ?? 0) >= RETENTION_MS - MINUTE);
+      if (reply.code === 0 && !mayBeUnknown) throw reply;
       if (reply.code !== 0 && isFirst && request.type === 'send' && isApplied !== world.isOpen)
         throw new Error(`The guard did not decide the first attempt of ${request.key}`);
       const isFinal = isApplied || (request.isGenerated && isRetry && !(reply instanceof Error));
       const until = request.isGenerated ? Infinity : now + RETENTION_MS;
-      if (isApplied || (isFinal && !promised)) promises.set(request, { until, floods });
+      const promise = { until, floods, lateUntil: isRetry ? now + RETENTION_MS : undefined };
+      if (isApplied || (isFinal && !promised)) promises.set(request, promise);
     }
     if (fixture.state.actors.has('a')) continue;
     for (const promised of promises.values())
@@ -172,14 +180,21 @@ test('no attempt has an effect after its outcome was reported, whatever is delet
   await fc.assert(property, { numRuns: runs(40, 3000) });
 }, 600_000);
 
-const [chosen] = REQUESTS;
+const [chosen, generated] = REQUESTS;
 const send = { request: chosen, isRetry: false };
 const flood = { flood: 'generated' } as const;
+const chosenFlood = { flood: 'chosen' } as const;
 const [brief, long] = [{ hours: 0.001 }, { hours: 9 }] as const;
+const day = { hours: 24 } as const;
 const unhandled = { request: chosen, isRetry: true };
+const retry = { request: generated, isRetry: true };
+const late = { request: generated, isRetry: false };
 
 test.each<[string, Step[]]>([
   ['other traffic', ['toggle', send, flood, flood, send]],
+  ['traffic before a late first attempt', ['toggle', retry, flood, flood, late]],
+  ['traffic after an unhandled retry', [retry, 'toggle', flood, flood, late]],
+  ['expiry after a retry', ['toggle', retry, day, chosenFlood, day, chosenFlood, retry]],
   ['an erasure', [unhandled, { hours: 1 }, 'toggle', send, long, long, 'delete', brief, send]],
 ])('the oracle finds the key that store version 4 loses to %s', async (_, sample) => {
   await expect(check(sample, 4)).rejects.toThrow('applied after its outcome');
