@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { Format } from 'typebox/format';
 import flags from '../../machines/flags/flags.ts';
 import { getOriginalMachine } from '../../src/node/interpreter/fast.ts';
-import { getMachineWarnings } from '../../src/node/statechart/machine-warnings.ts';
+import { findMachineMistakes } from '../../src/node/statechart/machine-warnings.ts';
 import { cliBin } from '../support/processes/cli-runner.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'startup-'));
@@ -70,5 +70,5 @@ it('a built node, which gives node:stream to ndjson, reads on after bad lines an
 
 it('the gossip machine, which a starting node does not check, has no mistakes', () => {
   const { machine } = flags.create({ staleness: 600 });
-  expect(getMachineWarnings(getOriginalMachine(machine)!)).toEqual([]);
+  expect(Object.values(findMachineMistakes(getOriginalMachine(machine)!)).flat()).toEqual([]);
 });

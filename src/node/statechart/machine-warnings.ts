@@ -23,13 +23,15 @@ type Contents = { states: AnyStateNode[]; parts: MachinePart[] };
 
 /** The mistakes that XState accepts when it creates a machine. */
 interface MachineMistakes {
-  /** Code that doesn't run, or whose result is lost. A node doesn't start with any. */
+  /** Code that doesn't run, or whose result is lost. Neither a node nor an actor service starts with any. */
   errors: readonly string[];
+  /** Keys that are misspelled, or that hold the author's own data. A node doesn't start with any. */
+  unknownKeys: readonly string[];
   /** Code that runs, but probably not as intended. */
   warnings: readonly string[];
 }
 
-const ERROR_CHECKS = [findMissingNames, findUndefinedActions, findUnknownKeys, findAsyncCallbacks];
+const ERROR_CHECKS = [findMissingNames, findUndefinedActions, findWrongKeys, findAsyncCallbacks];
 
 const mistakesByRoot = new WeakMap<AnyStateMachine, MachineMistakes>();
 /** The roots of simulated nodes are separate machines, but they can have the same children. */
@@ -41,21 +43,23 @@ export function findMachineMistakes(root: AnyStateMachine): MachineMistakes {
   if (!mistakes) {
     const all = listMachines(root, (machine) => analyze(machine).parts).map(analyze);
     const collect = (kind: keyof MachineMistakes) => [...new Set(all.flatMap((one) => one[kind]))];
-    mistakes = { errors: collect('errors'), warnings: collect('warnings') };
+    mistakes = {
+      errors: collect('errors'),
+      unknownKeys: collect('unknownKeys'),
+      warnings: collect('warnings'),
+    };
     mistakesByRoot.set(root, mistakes);
   }
   return mistakes;
 }
 
-/** Returns every mistake, for durable actors, which only log them. */
-export const getMachineWarnings = (root: AnyStateMachine): string[] =>
-  Object.values(findMachineMistakes(root)).flat();
-
 function analyze(machine: AnyStateMachine) {
   if (!analyses.has(machine)) {
     const contents = { states: listStates(machine.root), parts: listParts(machine) };
     const errors = ERROR_CHECKS.flatMap((check) => check(contents));
-    analyses.set(machine, { parts: contents.parts, errors, warnings: findOneShotTimers(contents) });
+    const unknownKeys = findIgnoredKeys(contents, false);
+    const warnings = findOneShotTimers(contents);
+    analyses.set(machine, { parts: contents.parts, errors, unknownKeys, warnings });
   }
   return analyses.get(machine)!;
 }
@@ -83,10 +87,15 @@ function findUndefinedActions({ states }: Contents): string[] {
     );
 }
 
-function findUnknownKeys({ states }: Contents): string[] {
+function findWrongKeys(contents: Contents): string[] {
+  return findIgnoredKeys(contents, true);
+}
+
+function findIgnoredKeys({ states }: Contents, areMistakes: boolean): string[] {
   const places = { state: '', transition: 'a transition of ', invocation: 'an invocation of ' };
   return states.flatMap((state) =>
-    listUnknownKeys(state).map(({ owner, key, replacement }) => {
+    listUnknownKeys(state).flatMap(({ owner, key, replacement, isMistake }) => {
+      if (isMistake !== areMistakes) return [];
       const advice = replacement
         ? `Rename "${key}" to "${replacement}"`
         : 'Correct, move, or remove it';

@@ -11,6 +11,8 @@ export interface UnknownKey {
   key: string;
   /** The key that the author probably meant. */
   replacement: string | undefined;
+  /** Whether the key is a known mistake. Any other key can hold the author's own data. */
+  isMistake: boolean;
 }
 
 // These are records, so that a key that XState adds becomes a compile error.
@@ -74,6 +76,9 @@ const REPLACEMENTS: Record<UnknownKey['owner'], Record<string, string>> = {
   invocation: { data: 'input' },
 };
 
+/** Keys of XState 4 that take more than a new name. */
+const REMOVED_KEYS = new Set(['activities', 'autoForward', 'in', 'internal']);
+
 /** Returns the ignored keys of a state, its invocations, and their transitions. */
 export function listUnknownKeys({ config, parent }: AnyStateNode): UnknownKey[] {
   const invocations = [config.invoke ?? []].flat();
@@ -97,7 +102,10 @@ function findInConfig(owner: UnknownKey['owner'], config: unknown): UnknownKey[]
   if (typeof config !== 'object' || config === null) return [];
   return Object.entries(config)
     .filter(([key, value]) => !(key in KNOWN_KEYS[owner]) && !isHarmless(key, value))
-    .map(([key]) => ({ owner, key, replacement: REPLACEMENTS[owner][key] }));
+    .map(([key]) => {
+      const replacement = REPLACEMENTS[owner][key];
+      return { owner, key, replacement, isMistake: Boolean(replacement) || REMOVED_KEYS.has(key) };
+    });
 }
 
 /** XState 4's `internal: true` is the default in XState 5. */

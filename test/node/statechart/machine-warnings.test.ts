@@ -1,10 +1,12 @@
 import { expect, it } from '@jest/globals';
 import * as xstate from 'xstate';
 import { reply, replyTo } from 'maelstate';
+import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
-import { getMachineWarnings } from '../../../src/node/statechart/machine-warnings.ts';
+import { findMachineMistakes } from '../../../src/node/statechart/machine-warnings.ts';
 
 const { and, createMachine, fromPromise, not, or, raise, sendTo, spawnChild } = xstate as any;
+const getMachineWarnings = (root: any) => Object.values(findMachineMistakes(root)).flat();
 const src = fromPromise(async () => {});
 const nested = { initial: 'a', states: { a: {} } };
 
@@ -89,10 +91,21 @@ it('cond gets a warning in every kind of transition', () => {
     ]);
 });
 
-it('a service warns once, however many actors it runs', async () => {
-  const orders = startActors(define({ on: { pay: { actions: 'typo' } } }));
+it.each([
+  ['Rename "cond" to "guard"', { cond: () => false }],
+  ['ignores the key "in"', { in: '#paid' }],
+  ['Action "typo" is not implemented', { actions: 'typo' }],
+  ['async function is used as a guard', { guard: async () => false }],
+])('an actor service does not start with the mistake: %s', async (text, pay) => {
+  const machine = define({ on: { pay } });
+  for (const toRoot of childSites) expect(() => startActors(toRoot(machine))).toThrow(text);
+  await expect(serve(machine, { log() {} })).rejects.toThrow(text);
+});
+
+it('an actor service runs a machine with its own keys, and warns once', async () => {
+  const orders = startActors(define({ label: 'Open', on: { pay: { actions: () => {} } } }));
   for (const id of ['1', '2']) await orders.send(id, { type: 'pay' });
-  expect(orders.logs.filter((line) => line.includes('"typo"'))).toHaveLength(1);
+  expect(orders.logs.filter((line) => line.includes('"label"'))).toHaveLength(1);
 });
 
 it('reports undefined in a list of actions wherever it is, but not an omitted list', () => {
