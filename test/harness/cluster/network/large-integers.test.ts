@@ -41,7 +41,7 @@ describe('64-bit integers in messages', () => {
     ].entries()) {
       recorder.record({ type: 'send', time, ...message });
     }
-    expect(recorder.calls).toMatchObject([{ requestedAt: 1, servedAt: 2 }]);
+    expect(recorder.calls).toMatchObject([{ request: request(SECOND_ID).body, servedAt: 2 }]);
     expect(recorder.duplicateMsgIds).toEqual([]);
   });
 
