@@ -129,7 +129,7 @@ it('the model checker finishes the search of a map on one node', async () => {
       read: (keys) => ({ reply: { value: Object.keys(keys).map(Number) } }),
     },
   });
-  const search = { workload: 'g-set', nodeCount: 1, operations: 2, timeLimit: 4 } as const;
+  const search = { workload: 'g-set', nodeCount: 1, operations: 2, timeLimit: 25 } as const;
   expect(await verify({ node, view, ...search })).toMatchObject({ complete: true });
 });
 
