@@ -1,20 +1,21 @@
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { parseCodeBlocks } from '../support/markdown.ts';
 import { PREVIOUS_COMMIT } from '../support/previous-commit.ts';
 
 /**
- * Returns a test for whether a file in a working tree differs from a commit. If the clone doesn't
- * have that commit, every file counts as changed.
+ * Returns a test for whether the code blocks of a page in a working tree differ from those in a
+ * commit. If the clone doesn't have that commit, every page counts as changed.
  */
-export function compareWithCommit(cwd: string, commit: string): (path: string) => boolean {
-  const lists = [
-    ['diff', '--name-only', '-z', commit, '--'],
-    ['ls-files', '--others', '--exclude-standard', '-z'],
-  ].map((args) => spawnSync('git', args, { cwd, encoding: 'utf8' }));
-  if (lists.some(({ status }) => status !== 0)) return () => true;
-  const changed = new Set(lists.flatMap(({ stdout }) => stdout.split('\0')));
-  return (path) => changed.has(path);
+export function compareWithCommit(cwd: string, commit: string): (page: string) => boolean {
+  return (page) => {
+    const old = spawnSync('git', ['show', `${commit}:${page}`], { cwd, encoding: 'utf8' });
+    const blocks = parseCodeBlocks(readFileSync(join(cwd, page), 'utf8'));
+    return old.status !== 0 || !isDeepStrictEqual(parseCodeBlocks(old.stdout), blocks);
+  };
 }
 
-/** Returns whether a page has changed since the last release. */
+/** Returns whether a page's commands, code, or output have changed since the last release. */
 export const hasChanged = compareWithCommit(join(import.meta.dirname, '../..'), PREVIOUS_COMMIT);
