@@ -165,7 +165,10 @@ class Loan extends Existing {
     this.#original = original;
   }
 
-  static readonly findOriginal = (copy: object) => (#original in copy ? copy.#original : undefined);
+  // Not a static field, whose initializer Rolldown moves out of a class that it removes as unused.
+  static findOriginal(copy: object): object | undefined {
+    return #original in copy ? copy.#original : undefined;
+  }
 }
 
 /** Copies an original for a side effect, which can keep the copy for any time. */
