@@ -6,6 +6,7 @@ import { RejectedWriteError } from './host/environment/actor-writer.ts';
 import { MachineError } from './host/commands/machine-error.ts';
 import { RequestTooLargeError } from './messaging/service-registry.ts';
 import { MigrationMismatchError } from './migration/versions/machine-change.ts';
+import { EvictedKeyError } from './requests/errors.ts';
 import { MigrationBlockedError } from './system/restore.ts';
 import { registerErrorPrototype, registerExportedErrors } from './values/error-classes.ts';
 import { ValueError } from './values/properties.ts';
@@ -16,6 +17,7 @@ export function registerOwnErrors(): void {
   // These don't count as exported, so they don't compete with a module's class of the same name.
   for (const { prototype } of [
     DeniedActorsError,
+    EvictedKeyError,
     InvalidExportError,
     MachineError,
     MigrationBlockedError,
