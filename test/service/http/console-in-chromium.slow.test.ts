@@ -212,7 +212,8 @@ const order = setup({
     await page.route('**/*', async (route) => {
       const request = route.request();
       const [method, headers, body] = [request.method(), request.headers(), request.postData()];
-      const response = await app.fetch(new Request(request.url(), { method, headers, body }));
+      const forwarded = new Request(request.url(), { method, headers, body });
+      const response = await app.fetch(forwarded, () => true);
       const { status } = response;
       const responseHeaders = Object.fromEntries(response.headers);
       await route.fulfill({ status, headers: responseHeaders, body: await response.text() });
