@@ -90,9 +90,10 @@ const combinations = KINDS.flatMap((kind) =>
 test.each(combinations)('unchanged %s that use %s continue in another bundle', (kind, style) => {
   fc.assert(
     fc.property(jobLists, shiftedNumbers, shiftedNumbers, (jobs, before, after) => {
-      // Position identifies only one renumbered element without a name.
-      const renumbered = jobs.filter((job) => before[job] !== after[job]);
-      const mayWait = kind === 'invocations without IDs' && renumbered.length > 1;
+      // Renumbered lookalikes without names can also have been reordered.
+      const isRenumbered = jobs.some((job) => before[job] !== after[job]);
+      const hasLookalikes = jobs.filter((job) => job <= 2).length > 1;
+      const mayWait = kind === 'invocations without IDs' && isRenumbered && hasLookalikes;
       const continued = deploy(kind, style, { jobs, numbers: before }, { jobs, numbers: after });
       expect(continued.map((job, index) => job ?? (mayWait && jobs[index]))).toEqual(jobs);
     }),
@@ -141,6 +142,37 @@ test.each(combinations)('reordering %s that use %s confuses none', (kind, style)
       expect(findConfused(kind, style, { ...old, numbers }, { ...next, numbers })).toEqual([]);
     }),
     options,
+  );
+});
+
+test.each([
+  [
+    [0, 1],
+    [2, 3],
+  ],
+  [
+    [1, 2],
+    [2, 3],
+  ],
+])('lookalikes that are reordered while %j become %j wait', (before, after) => {
+  const [old, next] = [
+    { jobs: [0, 1], numbers: before },
+    { jobs: [1, 0], numbers: after },
+  ];
+  expect(deploy('invocations without IDs', 'calls', old, next)).toEqual([undefined, undefined]);
+});
+
+test('different functions continue if a bundler renumbers all of them', () => {
+  const read = (number: number) => {
+    const invoke = ['pay', 'ship'].map((name) => ({
+      // oxlint-disable-next-line no-eval -- the test needs functions with this exact source code
+      src: fromPromise(globalThis.eval(`() => ${name}$${number}()`)),
+    }));
+    return getMachineOutline(createMachine({ invoke })).root.invoke ?? [];
+  };
+  const [before, after] = [JSON.parse(JSON.stringify(read(1))), read(2)];
+  expect([...pairElements('invoke', before, after).values()].map(({ next }) => next)).toEqual(
+    after,
   );
 });
 
