@@ -207,7 +207,7 @@ export class ActorReader {
     const { name, machine, module, history } = this.#settings;
     const { actor } = await this.#readCurrent(id);
     if (!actor) throw createActorNotFoundError(id);
-    // The oldest record only supplies the state before the others.
+    // The oldest record only supplies the state in which a test starts.
     const stored = history.events > 0 ? await this.#store.readHistory(id, history.events + 1) : [];
     // A node that missed a deletion still has the records of an earlier actor with this ID.
     const records = stored
@@ -216,7 +216,7 @@ export class ActorReader {
     return withDisplayLimit(() =>
       as === 'test'
         ? { test: historyToTest(machine, name, id, records, module) }
-        : describeHistory(machine, records, history.events, since),
+        : describeHistory(machine, records.slice(-history.events), since),
     );
   }
 

@@ -54,19 +54,16 @@ export function maskHistoryRecord(machine: AnyStateMachine, record: HistoryRecor
  * Converts stored history records to the history that clients receive.
  *
  * @param records the records, oldest first
- * @param limit the maximum number of entries
  * @param since only entries with a higher actor version are returned
  */
 export function describeHistory(
   machine: AnyStateMachine,
   records: readonly HistoryRecord[],
-  limit: number,
   since = 0,
 ): ActorHistory {
-  const excessCount = Math.max(0, records.length - limit);
-  const entries = records.flatMap((record, index): HistoryEntry[] => {
+  const entries = records.flatMap((record): HistoryEntry[] => {
     const { actor, emitted, from, sent } = record;
-    if (index < excessCount || actor.version <= since) return [];
+    if (actor.version <= since) return [];
     const { events, digest, taken = [] } = parseEvents(machine, record);
     return [
       {
@@ -79,11 +76,8 @@ export function describeHistory(
       },
     ];
   });
-  const first = records[excessCount];
-  return {
-    isWhole: first !== undefined && isInitEvent(parseHistoryEvents(machine, first)[0]),
-    entries,
-  };
+  const [first] = records[0] ? parseHistoryEvents(machine, records[0]) : [];
+  return { isWhole: first?.type === 'xstate.init', entries };
 }
 
 const formatSender = ({ key: delivery, ...from }: NonNullable<HistoryRecord['from']>) => ({
@@ -103,5 +97,3 @@ function formatEvent(event: ActorHistoryEvent) {
     ...(child !== undefined && { to: child }),
   };
 }
-
-const isInitEvent = (event?: AnyEventObject) => event?.type === 'xstate.init';

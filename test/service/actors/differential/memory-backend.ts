@@ -41,7 +41,7 @@ export const memoryBackend: Backend = {
         send: (id, event, { key }) =>
           host.serve({ type: 'send', id, event, key }) as Promise<{ taken: boolean }>,
         get: async (id) => toActorDetails(machine, state.actors.get(id) as PersistedActor),
-        history: async (id) => describeHistory(machine, unread[id]?.splice(0) ?? [], Infinity),
+        history: async (id) => describeHistory(machine, unread[id]?.splice(0) ?? []),
         close: async () => host.stop(),
       };
     };

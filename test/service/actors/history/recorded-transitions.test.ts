@@ -157,7 +157,7 @@ test('an entry without recorded transitions keeps its events and its state', asy
   const records = fixture.changes.map(({ actor, happened = '' }) => {
     return { actor, events: happened.replace('"taken"', '"unused"') } as HistoryRecord;
   });
-  expect(describeHistory(fixture.machine, records, 10).entries).toMatchObject([
+  expect(describeHistory(fixture.machine, records).entries).toMatchObject([
     { value: 'b', events: [{ type: 'xstate.init' }, { type: 'go' }], transitions: [] },
   ]);
 });
