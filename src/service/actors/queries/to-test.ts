@@ -1,11 +1,12 @@
 import { isDeepStrictEqual, types } from 'node:util';
 import { uneval } from 'devalue';
-import { type AnyActorLogic, type AnyStateMachine, initialTransition } from 'xstate';
+import { type AnyActorLogic, type AnyStateMachine } from 'xstate';
 import { isInternalEvent } from '../../../node/statechart/events.ts';
 import { getRedactedNames, type MachineModule } from '../api/machine-module.ts';
 import { toDisplayJson } from './actor-view.ts';
 import { deserializeActorState, type Timer } from '../state/persisted-actor.ts';
-import { withInitialState } from '../state/states.ts';
+import { ActorSystem } from '../system/actor-system.ts';
+import { createInertHost } from '../system/effects/side-effects.ts';
 import type { PersistedActorSnapshot } from '../state/system-actor.ts';
 import {
   CHILD_ID_KEY,
@@ -97,7 +98,7 @@ function* generateEntrySteps(
     const { time, events, snapshot, timers, from, sent = [] } = entry;
     if (entry === entries[0] && events[0]?.type !== 'xstate.init') {
       const { value, context } = snapshot;
-      const rescheduled = getEventsRaisedOnEntry(machine, snapshot);
+      const rescheduled = getEventsRaisedOnEntry(machine, id, entry);
       inherited = timers.filter((timer) => !rescheduled.includes(getTimerEventType(timer)));
       yield [
         `// Earlier history is not available. The timers and promises of this state restart here.`,
@@ -207,16 +208,15 @@ function mapStrings(value: unknown, map: (text: string) => string, copies = new 
 
 const getTimerEventType = ({ id, event }: Timer) => event?.type ?? id;
 
-/** Returns the event types that entry actions raise when an actor starts in a state, as it does with `startAt`. */
-function getEventsRaisedOnEntry(
-  machine: AnyStateMachine,
-  { value, context }: PersistedActorSnapshot,
-): string[] {
+/** Returns the types of the timers that are set when an actor starts in a state, as it does with `startAt`. */
+function getEventsRaisedOnEntry(machine: AnyStateMachine, id: string, entry: Entry): string[] {
   try {
-    const [, actions] = initialTransition(withInitialState(machine, value, context));
-    return actions.flatMap(({ type, params }) => {
-      return type === 'xstate.raise' ? (params as { event: ActorHistoryEvent }).event.type : [];
-    });
+    const system = ActorSystem.createInState(
+      createInertHost(id, machine),
+      entry.time,
+      entry.snapshot,
+    );
+    return deserializeActorState(machine, system.serialize().text).timers.map(getTimerEventType);
   } catch {
     return []; // The generated test reports the same error.
   }

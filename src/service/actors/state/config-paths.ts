@@ -13,11 +13,6 @@ export function indexConfigPaths(machine: AnyStateMachine): ReadonlyMap<unknown,
   return paths;
 }
 
-/** Gives an altered copy of a machine the paths of the original, which will read what the copy stores. */
-export function shareConfigPaths(original: AnyStateMachine, copy: AnyStateMachine): void {
-  pathsByMachine.set(copy, new Map(indexConfigPaths(original)).set(copy, 'machine'));
-}
-
 /** Returns the function or object at a config path, even if that isn't its first use. */
 export function resolveConfigPath(machine: AnyStateMachine, path: string): unknown {
   const find = (value: unknown, rest: string): unknown => {

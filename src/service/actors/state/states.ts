@@ -1,6 +1,5 @@
-import { type AnyStateMachine, createMachine, pathToStateValue, type StateValue } from 'xstate';
+import { type AnyStateMachine, pathToStateValue, type StateValue } from 'xstate';
 import { splitStateName } from '../../../node/statechart/paths.ts';
-import { shareConfigPaths } from './config-paths.ts';
 
 const tagsByMachine = new WeakMap<AnyStateMachine, Map<string, readonly string[] | undefined>>();
 
@@ -74,34 +73,4 @@ export function assertHasState(machine: AnyStateMachine, value: StateValue): voi
   throw new Error(
     `Cannot resume in state ${JSON.stringify(value)} because the machine doesn't define it. Top-level states: ${stateKeys}.`,
   );
-}
-
-/** The fields of a state node config that determine its initial state. */
-interface StateConfig {
-  type?: string;
-  initial?: unknown;
-  states?: Record<string, StateConfig>;
-}
-
-/** Returns a copy of the machine that starts with the specified state value and context. */
-export function withInitialState(
-  machine: AnyStateMachine,
-  value: StateValue,
-  context: unknown,
-): AnyStateMachine {
-  assertHasState(machine, value);
-  const config = { ...setInitialState(machine.config as StateConfig, value), context };
-  const copy = createMachine(config as never, machine.implementations as never) as AnyStateMachine;
-  shareConfigPaths(machine, copy);
-  return copy;
-}
-
-function setInitialState(config: StateConfig, value: StateValue): StateConfig {
-  const parts = Object.entries(typeof value === 'string' ? { [value]: {} } : value);
-  const [[initial] = ['']] = parts;
-  if (initial === '') return config;
-  const states = { ...config.states };
-  for (const [name, childValue = {}] of parts)
-    states[name] = setInitialState(states[name] ?? {}, childValue);
-  return { ...config, states, ...(config.type !== 'parallel' && { initial }) };
 }

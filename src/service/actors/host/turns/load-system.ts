@@ -6,7 +6,7 @@ import { decodePayload } from '../../values/serialization.ts';
 import { ActorSystem } from '../../system/actor-system.ts';
 import type { PersistedActor } from '../../state/persisted-actor.ts';
 import type { ActorSystemHost } from '../../system/effects/side-effects.ts';
-import { parseStatePath, withInitialState } from '../../state/states.ts';
+import { parseStatePath } from '../../state/states.ts';
 import type { TimerContexts } from '../../system/effects/timer-scheduler.ts';
 import type { HostEnvironment } from '../environment/host-environment.ts';
 import { logRateLimited } from '../environment/rate-limited-log.ts';
@@ -17,22 +17,22 @@ export function createSystem(
   { machine, now }: HostEnvironment,
   start: Extract<ActorCommand, { type: 'start' }> | undefined,
 ): ActorSystem {
-  const system = ActorSystem.create(
-    { ...host, machine: getStartingMachine(machine, start?.at) },
-    { at: now(), input: start && decodePayload(start) },
-    start?.hasJournal,
-  );
+  const system = start?.at
+    ? ActorSystem.createInState(host, now(), parseState(machine, start.at))
+    : ActorSystem.create(
+        host,
+        { at: now(), input: start && decodePayload(start) },
+        start?.hasJournal,
+      );
   system.hasChanged = start !== undefined;
   return system;
 }
 
-/** Returns the machine for a new actor, adjusted to start in the packed state `at`, if any. */
-function getStartingMachine(machine: AnyStateMachine, at: string | undefined): AnyStateMachine {
-  if (at === undefined) return machine;
-  const { value, context } = decodePayload({ packed: at }) as AnyMachineSnapshot;
+function parseState(machine: AnyStateMachine, packed: string) {
+  const { value, context = {} } = decodePayload({ packed }) as AnyMachineSnapshot;
   // The key of a top-level state can contain a dot, so it must not be parsed as a path.
   const isKey = typeof value === 'string' && Object.hasOwn(machine.states, value);
-  return withInitialState(machine, isKey ? value : parseStatePath(machine, value), context);
+  return { value: isKey ? value : parseStatePath(machine, value), context };
 }
 
 /**

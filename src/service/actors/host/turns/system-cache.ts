@@ -314,14 +314,14 @@ export class SystemCache {
 
   /** Schedules the actor's next wakeup, caches the actor, and starts its side effects. */
   #afterCommit(id: string, inbox: Inbox, system: ActorSystem, storedActor: PersistedActor): void {
-    const { machine, now, logActor } = this.#environment;
+    const { now, logActor } = this.#environment;
     const effects = system.afterCommit(now());
     const { dueAt } = system;
     const contexts = dueAt === undefined ? undefined : system.timerContexts;
     this.#wakeups.set(id, getDeletionTime(storedActor) ?? dueAt, contexts);
     // If serialization lost information, don't cache. The next event then sees the stored form, as
     // it would after a restart.
-    if (system.machine === machine && !system.isLossy) this.#cache.set(id, system);
+    if (!system.isLossy) this.#cache.set(id, system);
     if (this.#cache.size > MAX_CACHED_ACTORS)
       this.#cache.delete(this.#cache.keys().next().value as string);
     if (effects.length === 0) return;
