@@ -24,6 +24,8 @@ export type Migrate<M extends AnyStateMachine = AnyStateMachine> = (actor: {
   children?: RunningChild[];
   /** Copies of the arguments with which unfinished actions restart. The property isn't enumerable. */
   actions?: UnfinishedAction[];
+  /** Copies of the delayed events that have a payload. The property isn't enumerable. */
+  events?: DelayedEvent[];
 }) => MigrationResult<M> | undefined;
 
 /**
@@ -63,6 +65,9 @@ type UnfinishedAction = {
   params: any;
 };
 
+/** A delayed `raise` or `sendTo`. `parent` is the `sessionId` of the sender, unless that is the root. */
+type DelayedEvent = { id: string; parent?: string | undefined; event: any };
+
 /** The changes that a migration step applies to an actor. */
 interface MigrationResult<M extends AnyStateMachine> {
   /**
@@ -76,14 +81,16 @@ interface MigrationResult<M extends AnyStateMachine> {
    */
   renamed?: StateValueFrom<M>;
   /**
-   * The new context. If it changes or removes a property, also return `children` and `actions`,
-   * which can be empty. Otherwise, an actor with such work waits.
+   * The new context. If it changes or removes a property, also return `children`, `actions`, and
+   * `events`, which can be empty. Otherwise, an actor with such work waits.
    */
   context?: ContextFrom<M>;
   /** Items of the step's `children` with a new `input` or `context`. Omitted children are unchanged. */
   children?: Pick<RunningChild, 'sessionId' | 'input' | 'context'>[] | undefined;
   /** Items of the step's `actions` with a new `context`, `event`, or `params`. Omitted actions are unchanged. */
   actions?: UnfinishedAction[] | undefined;
+  /** Items of the step's `events` with a new `event` of the same type. Omitted events are unchanged. */
+  events?: DelayedEvent[] | undefined;
 }
 
 /**

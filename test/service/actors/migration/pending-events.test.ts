@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { VersionedMap } from 'maelstate/raft';
 import { startActors } from 'maelstate/testing';
 import { type AnyStateMachine, assign, createMachine, raise, sendTo, setup } from 'xstate';
-import type { MachineModule } from '../../../../src/service/actors/api/machine-module.ts';
+import type { MachineModule, Migrate } from '../../../../src/service/actors/api/machine-module.ts';
 import { actorRef } from '../../../../src/service/actors/api/reference.ts';
 import { planMigration } from '../../../../src/service/actors/migration/plan-migration.ts';
 import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions/versions.ts';
@@ -97,6 +97,69 @@ describe.each([
     const accounts = await upgrade(machine('credit'), machine('deposit'), module);
     const { status, timers } = await accounts.get('a');
     expect({ status, timers }).toEqual({ status: 'active', timers: undefined });
+  });
+});
+
+describe('a step that converts euros to cents while delayed events are pending', () => {
+  /** The events have one due time and no IDs, so only their order tells them apart. */
+  const create = (version: string, state: string, type: string) =>
+    createMachine({
+      id: 'account',
+      version,
+      context: { balance: 1 },
+      initial: state,
+      states: { [state]: {} },
+      on: {
+        schedule: {
+          actions: [
+            raise({ type: 'bonus', amount: 7 }, { delay }),
+            raise({ type, amount: 20 }, { delay }),
+            raise({ type, amount: 5 }, { delay }),
+            raise({ type: 'remind' }, { delay }),
+          ],
+        },
+        [type]: { actions: addAmount },
+        bonus: {},
+        remind: {},
+      },
+    } as never) as AnyStateMachine;
+
+  const toCents =
+    (convert?: (event: any) => object, more = {}): Migrate =>
+    ({ context, events = [] }) => ({
+      context: { balance: context.balance * 100 },
+      events: convert && events.map((item) => ({ ...item, event: convert(item.event) })),
+      ...more,
+    });
+  const multiply = (event: any) => ({ ...event, amount: event.amount.valueOf() * 100 });
+
+  async function run(step: Migrate, next = create('2', 'open', 'credit'), renamed = {}) {
+    const module = { migrate: { 2: step }, renamed };
+    const accounts = await upgrade(create('1', 'open', 'credit'), next, module);
+    await accounts.pass(2 * delay);
+    return accounts.get('a');
+  }
+
+  test.each([
+    ['omits them', toCents(), 'also returns "events"'],
+    ['changes a type', toCents((event) => ({ ...event, type: 'debit' })), 'changed the type'],
+  ])('makes the actor wait if it %s', async (_, step, advice) => {
+    const waits = expect.stringContaining(advice);
+    expect(await run(step)).toMatchObject({ status: 'waiting', context: { balance: 1 }, waits });
+  });
+
+  test.each([
+    ['converts them', toCents(multiply), 2600],
+    ['accepts them', toCents(undefined, { events: [] }), 125],
+  ])('continues if it %s', async (_, step, balance) => {
+    expect(await run(step)).toMatchObject({ status: 'active', context: { balance } });
+  });
+
+  test('converts each one while it renames the state, and renamed maps their types', async () => {
+    const renamed = { 'events.credit': 'events.deposit', 'events.bonus': null };
+    const step = toCents(multiply, { renamed: 'ready' });
+    const { context } = await run(step, create('2', 'ready', 'deposit'), renamed);
+    expect(context).toEqual({ balance: 2600 });
   });
 });
 

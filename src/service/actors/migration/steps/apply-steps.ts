@@ -25,10 +25,11 @@ export interface Conversion extends Move {
 const LISTS = {
   children: { key: 'sessionId', fields: ['input', 'context'] },
   actions: { key: 'id', fields: ['context', 'event', 'params'] },
+  events: { key: 'id', fields: ['event'] },
 };
 
 /** The fields that a step can return. It can spread its argument, which has a `version`. */
-const RESULT_FIELDS = new Set(['context', 'children', 'actions', 'value', 'renamed', 'version']);
+const RESULT_FIELDS = new Set(['context', 'value', 'renamed', 'version', ...Object.keys(LISTS)]);
 
 /** Runs steps in order, each with the result of the previous one. */
 export function applySteps(
@@ -46,15 +47,18 @@ export function applySteps(
     const { context } = result;
     const children = mergeItems(step, 'children', data.children, result.children);
     const actions = mergeItems(step, 'actions', data.actions, result.actions);
+    const events = mergeItems(step, 'events', data.events, result.events);
     const convertsRoot = changesProperty(data.context, context);
     const convertsChild = data.children.some((child, index) =>
       changesProperty(child.context, children[index]?.context),
     );
     if (convertsRoot && !result.children && children.some(hasData))
       unconverted.children ??= createUnconvertedError(step, 'children');
-    if ((convertsRoot || convertsChild) && !result.actions && actions.length > 0)
-      unconverted.actions ??= createUnconvertedError(step, 'actions');
-    data = { context, children, actions };
+    data = { context, children, actions, events };
+    for (const list of ['actions', 'events'] as const) {
+      if ((convertsRoot || convertsChild) && !result[list] && data[list].length > 0)
+        unconverted[list] ??= createUnconvertedError(step, list);
+    }
 
     if (result.value !== undefined && !isInState(value, result.value)) {
       if (result.renamed !== undefined) {
@@ -90,13 +94,9 @@ function runStep({ name, run, from }: PendingStep, value: StateValue, data: Acto
   };
   const context = lend(data.context);
   // A step that spreads its argument must not thereby accept the lists, so they aren't enumerable.
-  const argument = Object.defineProperties(
-    { value, context, version: from },
-    {
-      children: { value: data.children.map(lend), writable: true },
-      actions: { value: data.actions.map(lend), writable: true },
-    },
-  );
+  const argument = { value, context, version: from };
+  for (const list of Object.keys(LISTS) as (keyof typeof LISTS)[])
+    Object.defineProperty(argument, list, { value: data[list].map(lend), writable: true });
   let result: StepResult;
   try {
     result = run(argument) ?? {};
@@ -133,6 +133,8 @@ function mergeItems<Item extends Record<string, unknown>>(
       throw new Error(`${name} returned ${list}[${index}] without a known ${key}. ${advice}`);
     // An input can be removed. As for the root, a missing context means no change.
     const next = { ...before, ...item, context: item['context'] ?? before['context'] } as Item;
+    if (list === 'events' && Object(next['event']).type !== Object(before['event']).type)
+      throw new Error(`${name} changed the type of events[${index}]. Map it in renamed instead.`);
     const changed = fields.filter((field) => !Object.is(next[field], before[field]));
     const missing = changed.find((field) => !(field in before));
     if (missing) {
@@ -157,5 +159,5 @@ const hasData = ({ input, context }: ActorData['children'][number]) =>
 
 const createUnconvertedError = ({ name }: PendingStep, list: keyof typeof LISTS) =>
   new MigrationBlockedError(
-    `Waiting for a machine version in which ${name} also returns "${list}". The step converts a context, but the running ${list} would continue with their old data. Return them converted, or return an empty list to accept them unchanged.`,
+    `Waiting for a machine version in which ${name} also returns "${list}". The step converts a context, but the unfinished ${list} would continue with their old data. Return them converted, or return an empty list to accept them unchanged.`,
   );

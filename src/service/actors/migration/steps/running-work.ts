@@ -1,7 +1,7 @@
 import type { AnyStateMachine } from 'xstate';
 import type { Migrate } from '../../api/machine-module.ts';
 import { indexConfigPaths } from '../../state/config-paths.ts';
-import type { StoredSystem } from '../../state/persisted-actor.ts';
+import type { StoredSystem, Timer } from '../../state/persisted-actor.ts';
 import type { PersistedActorSnapshot } from '../../state/system-actor.ts';
 
 /** The data with which an actor and its work continue, in the form in which a step gets it. */
@@ -13,8 +13,12 @@ export const getLogicName = (src: unknown): string | undefined =>
 
 const NAMED_ACTION_PATH = /^machine(?:\.actors\.[^.]+|\..*\.src)*\.actions\.(.+)$/;
 
+/** Gives each timer a key that lasts until `replaceActorData`, because a timer's ID can be shared or empty. */
+export const addTimerKeys = (timers: readonly Timer[]) => timers.map((it, key) => ({ ...it, key }));
+type KeyedTimer = Timer & { key?: number };
+
 export function readActorData(machine: AnyStateMachine, system: StoredSystem): ActorData {
-  const { snapshot, tasks } = system;
+  const { snapshot, tasks, timers } = system;
   // `exec` is `null` if `renamed` removes the action.
   const actions = tasks
     .filter(({ exec }) => exec !== null)
@@ -25,7 +29,10 @@ export function readActorData(machine: AnyStateMachine, system: StoredSystem): A
       return { id, parent, type, context, event, params };
     });
   const children = snapshot.status === 'active' ? listRunningChildren(snapshot) : [];
-  return { context: snapshot.context, children, actions };
+  const events = timers.flatMap(({ key, source: parent, event }: KeyedTimer) =>
+    event && Object.keys(event).length > 1 ? { id: `${key}`, parent, event } : [],
+  );
+  return { context: snapshot.context, children, actions, events };
 }
 
 /** Returns the running descendants of an actor, parents first. */
@@ -70,5 +77,12 @@ export function replaceActorData(system: StoredSystem, data: ActorData): StoredS
     const { context, event, params } = action;
     return { ...task, args: { ...task.args, context, event }, params };
   });
-  return { ...system, snapshot: { ...replace(system.snapshot), context: data.context }, tasks };
+  const eventsById = new Map(data.events.map(({ id, event }) => [id, event]));
+  const timers = system.timers.map(({ key, ...timer }: KeyedTimer) => {
+    // The steps of a blocked actor get an event before `renamed` changes its type.
+    const [event, type] = [eventsById.get(`${key}`), timer.event?.type];
+    return event ? { ...timer, event: event.type === type ? event : { ...event, type } } : timer;
+  });
+  const snapshot = { ...replace(system.snapshot), context: data.context };
+  return { ...system, snapshot, tasks, timers };
 }
