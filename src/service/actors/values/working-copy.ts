@@ -32,8 +32,8 @@ export class WorkingCopy {
   readonly uncopied = new Set<object>();
   /** Whether the last result of `seal` is a tree of ordinary objects, arrays, and dates. */
   isTree = false;
+  readonly copies: Copies = new Map();
   readonly #entries = new Map<object, Entry>();
-  readonly #copies: Copies = new Map();
   readonly #findOriginal: ((copy: object) => object | undefined) | undefined;
   #sealCount = 0;
   #walkCount = 0;
@@ -47,13 +47,13 @@ export class WorkingCopy {
 
   /** Copies an original. All calls return the same copy of one object. */
   open<T>(value: T, substitute?: Substitute): T {
-    return copyData(value, this.#copies, substitute, (part, copy) => this.#link(copy, part));
+    return copyData(value, this.copies, substitute, (part, copy) => this.#link(copy, part));
   }
 
   /** Like `open`, but faster, for a tree. It must be the last call that reaches the tree's objects. */
   openTree<T>(value: T): T {
     if (!isObject(value)) return value;
-    let copy: any = this.#copies.get(value);
+    let copy: any = this.copies.get(value);
     if (copy) return copy;
     if (Array.isArray(value)) {
       copy = value.slice();

@@ -218,6 +218,35 @@ test.each(Object.entries(routes))(
   },
 );
 
+test.each(Object.entries(incidents).filter(([name]) => name !== 'a restart'))(
+  "a stored constant that a promise returns is still the code's and the actor's after %s",
+  async (_, cause) => {
+    const pending = Object.freeze({ name: 'pending' });
+    const polling = createDeferred<object>();
+    const seen: boolean[] = [];
+    const compare = ({ context, event: { output } }: any) =>
+      seen.push(output === pending, context.statuses.has(output));
+    const orders = new ActorHostFixture(
+      createMachine({
+        context: { items: ['tea'], statuses: new Set([pending]) },
+        on: { touch: { actions: assign({}) }, cheat: { guard: cheat } },
+        invoke: {
+          src: fromPromise(() => polling.promise),
+          onDone: { guard: compare, actions: compare },
+        },
+      } as never),
+    );
+    await orders.start('1');
+    for (let round = 0; round < 2; round++) {
+      await orders.send('1', { type: 'touch' });
+      await cause(orders);
+    }
+    polling.resolve(pending);
+    await orders.pass(0);
+    expect(seen).toEqual([true, true, true, true]);
+  },
+);
+
 test.each<[string, (item: any) => unknown]>([
   ['a symbol key', (item) => (item[Symbol('seen')] = true)],
   ['a getter', (item) => Object.defineProperty(item, 'total', { get: () => 1, enumerable: true })],

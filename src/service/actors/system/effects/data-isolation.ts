@@ -5,8 +5,9 @@ import {
   replaceSnapshot,
 } from '../../../../node/xstate/actor-internals.ts';
 import type { CommittedState, SystemData } from '../../state/committed-state.ts';
+import type { PersistedSystem } from '../../state/persisted-actor.ts';
 import type { SystemActor } from '../../state/system-actor.ts';
-import type { Copies } from '../../values/copy-data.ts';
+import { type Copies, isKnownConstant } from '../../values/copy-data.ts';
 import { isActor } from '../../values/is-actor.ts';
 import { isEqualData } from '../../values/is-equal-data.ts';
 import { isObject } from '../../values/properties.ts';
@@ -44,7 +45,8 @@ export class DataIsolation {
   receive(event: AnyEventObject): AnyEventObject {
     let actors: Actors | undefined;
     const substitute = (part: object): object | undefined => {
-      if (isActor(part)) return rebindActorRef(part, (actors ??= this.#getActors()));
+      // The ref can be from a system that was discarded.
+      if (isActor(part)) return (actors ??= this.#getActors()).get(part.sessionId);
       const current = this.#state.successors.get(part)?.current ?? part;
       return current === part ? undefined : this.#working.open(current, substitute);
     };
@@ -93,17 +95,14 @@ export class DataIsolation {
       actors.map(getData),
       timers.map(({ event }) => event!),
     ] as const);
-    this.#setTrees(working.isTree, data);
     actors.forEach((actor, index) => {
       const input = this.#inputs.get(actor);
       setData(actor, input === undefined ? data[index] : { ...data[index], input });
     });
     timers.forEach((timer, index) => (timer.event = events[index]!));
+    this.#close(working.isTree, data);
     for (const actor of listEnded(working, new Set(actors)))
       setData(actor, working.seal(getData(actor)));
-    this.#isOpen = false;
-    this.#working = new WorkingCopy();
-    this.#inputs = new Map();
   }
 
   /** Ends the step before its result is serialized. */
@@ -117,27 +116,39 @@ export class DataIsolation {
     if (this.#state.isShared) this.#state.data = { committed: this.#getSystemData() };
   }
 
-  /** Takes restored data as the originals, and as the successors of a discarded system's originals. */
-  restore(isTree: boolean): void {
+  /**
+   * Takes restored data as the originals, and as the successors of a discarded system's originals.
+   * A constant takes the place of its restored form instead, because the code still has it.
+   */
+  restore(isTree: boolean, stored: Pick<PersistedSystem, 'tasks'>): void {
     const { data, successors } = this.#state;
-    const restored = this.#getSystemData();
-    this.#isOpen = false;
-    this.#setTrees(isTree, Array.from(this.#getActors().values(), getData));
-    for (const [key, value] of restored) {
+    const { copies } = this.#working;
+    const pairs = [...this.#getSystemData()].flatMap(([key, value]) => {
       for (const earlier of [data.committed, data.written]) {
-        const pairs: Copies = new Map();
-        if (!earlier || !isEqualData(earlier.get(key), value, pairs, true)) continue;
-        for (const [part, current] of pairs) {
-          const successor = Object.assign(successors.get(part) ?? {}, { current });
-          successors.set(part, successor).set(current, successor);
-        }
-        break;
+        const found: Copies = new Map();
+        if (earlier && isEqualData(earlier.get(key), value, found, true)) return [...found];
       }
+      return [];
+    });
+    for (const [part, restored] of pairs) if (isKnownConstant(part)) copies.set(restored, part);
+    this.#isOpen = false;
+    if (copies.size > 0) {
+      this.beginStep(); // No user code sees this copy, so it can be the original.
+      stored.tasks = this.#working.open(stored.tasks);
     }
+    for (const [part, restored] of pairs) {
+      const current = copies.get(restored) ?? restored;
+      const successor = Object.assign(successors.get(part) ?? {}, { current });
+      successors.set(part, successor).set(current, successor);
+    }
+    this.#close(isTree && copies.size === 0, Array.from(this.#getActors().values(), getData));
   }
 
-  #setTrees(isTree: boolean, data: readonly { context?: unknown }[]): void {
+  #close(isTree: boolean, data: readonly { context?: unknown }[]): void {
     this.trees = new Set(isTree ? data.map(({ context }) => context).filter(isObject) : []);
+    this.#isOpen = false;
+    this.#working = new WorkingCopy();
+    this.#inputs = new Map();
   }
 
   #getSystemData(): SystemData {
@@ -149,10 +160,6 @@ export class DataIsolation {
     return data;
   }
 }
-
-/** Returns a system's own ref in place of one from a system that was discarded. */
-export const rebindActorRef = (part: object, actors: ReadonlyMap<string, object>) =>
-  isActor(part) ? actors.get(part.sessionId) : undefined;
 
 /** Returns the part of an actor's snapshot that user code can change. */
 function getData(actor: SystemActor) {
