@@ -22,6 +22,7 @@ import { describeOutcome } from '../harness/results/summary/describe-outcome.ts'
 import { formatWarningRows } from '../harness/results/summary/format-rows.ts';
 import { getRunVerdict } from '../harness/results/summary/run-verdict.ts';
 import type { Body, EndpointId } from '../node/wire/message.ts';
+import { UsageError } from '../node/wire/usage-error.ts';
 import {
   applyOptions,
   createProgram,
@@ -105,7 +106,7 @@ export let simulate: {
 }: Omit<SimulatedTest, 'node'> & {
   node: NodeDefinition | AnyStateMachine | URL;
 }): Promise<SimulatedOutcome> => {
-  warnOfUnknownOptions(overrides);
+  rejectUnknownOptions(overrides);
   const options = completeOptions({ ...simulationDefaults, ...omitUndefined(overrides) });
   checkOptions(options, true);
   const rules = selectRules(strict, options);
@@ -155,14 +156,15 @@ export let simulate: {
   };
 };
 
-function warnOfUnknownOptions(options: object): void {
+/** A misspelled option would run an easier test. */
+function rejectUnknownOptions(options: object): void {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || Object.hasOwn(testSchema.properties, name)) continue;
     const advice =
       name === 'view'
         ? "To check the module's invariants, remove the option, and pass the module's file URL as the node."
         : `Check its spelling. A node's options belong in "options", and a workload's in "settings".`;
-    process.emitWarning(`simulate() has no ${name} option. ${advice}`);
+    throw new UsageError(`simulate() has no ${name} option. ${advice}`);
   }
 }
 

@@ -7,11 +7,7 @@ const MAX_NAMED_FAULTS = 3;
 
 /** Returns warnings about the entries of an explicit schedule that don't run as written. */
 export function listScheduleWarnings(schedule: readonly Fault[], options: HealOptions): string[] {
-  return [
-    ...describeLateStarts(schedule, options),
-    ...describeEarlyEnd(schedule, options),
-    ...describeLossFields(schedule),
-  ];
+  return [...describeLateStarts(schedule, options), ...describeEarlyEnd(schedule, options)];
 }
 
 function describeLateStarts(schedule: readonly Fault[], { timeLimit }: HealOptions): string[] {
@@ -30,22 +26,6 @@ function describeEarlyEnd(schedule: readonly Fault[], options: HealOptions): str
     ? 'To keep it active until the test ends, add --no-heal'
     : `Even with --no-heal, only a ${formatWordList(lastingKinds, 'or')} fault can last`;
   return [`The ${fault.kind} fault ended early, at the time limit of ${timeLimit} s. ${hint}`];
-}
-
-function describeLossFields(schedule: readonly Fault[]): string[] {
-  const losses = schedule.filter((fault) => fault.kind === 'loss');
-  const neither = losses.filter(
-    ({ probability, messages }) => probability === undefined && !messages,
-  );
-  const both = losses.filter(({ probability, messages }) => probability !== undefined && messages);
-  return [
-    ...(neither.length > 0
-      ? [`${nameFaults(neither)} dropped nothing. Set "probability" or "messages"`]
-      : []),
-    ...(both.length > 0
-      ? [`${nameFaults(both)} ignored "probability", because "messages" is also set`]
-      : []),
-  ];
 }
 
 /** Returns the subject of a sentence, such as `The kill fault at 2 s`. */

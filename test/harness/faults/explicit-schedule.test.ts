@@ -64,20 +64,18 @@ it('one warning covers the faults at or after the time limit, none of which star
 });
 
 const messages = [{ src: 'n0', dest: 'n1', nth: 1 }];
+const loss = (fields: object): Fault[] => [{ kind: 'loss', from: 1, to: 3, ...fields }];
+
+it.each([{}, { probability: 1, messages }])('a loss entry with %j is rejected', async (fields) => {
+  await expect(run(loss(fields))).rejects.toThrow('needs either "probability" or "messages"');
+});
 
 it.each([
-  [{}, 0, ['The loss fault at 1 s dropped nothing. Set "probability" or "messages"']],
-  [
-    { probability: 1, messages },
-    1,
-    ['The loss fault at 1 s ignored "probability", because "messages" is also set'],
-  ],
-  [{ probability: 1e-9 }, 0, []],
-  [{ messages }, 1, []],
-])('a loss entry with the fields %j drops %i messages', async (fields, count, warnings) => {
-  const schedule: Fault[] = [{ kind: 'loss', from: 1, to: 3, ...fields }];
-  const { results, summary } = await run(schedule);
+  [{ probability: 1e-9 }, 0],
+  [{ messages }, 1],
+])('a loss entry with the fields %j drops %i messages', async (fields, count) => {
+  const { results, summary } = await run(loss(fields));
   expect(results.nemesis?.affected).toEqual({ loss: count });
   expect(summary).not.toContain('undefined');
-  expect(await getWarnings(schedule)).toEqual(warnings);
+  expect(await getWarnings(loss(fields))).toEqual([]);
 });

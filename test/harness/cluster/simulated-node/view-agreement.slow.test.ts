@@ -1,4 +1,4 @@
-import { describe, expect, it, jest } from '@jest/globals';
+import { describe, expect, it } from '@jest/globals';
 import {
   defineNode,
   defineProtocol,
@@ -23,7 +23,7 @@ import simpleGossip from '../../../../machines/simple-gossip/simple-gossip.ts';
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
 import { runSimulation } from '../../../../src/harness/runner/simulate.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
-import { play, simulate, verify } from '../../../../src/testing.ts';
+import { play, verify } from '../../../../src/testing.ts';
 
 const protocol = defineProtocol({
   echo: request({ echo: Json }, { echo: Json }),
@@ -402,14 +402,6 @@ it('verify ignores a clock that a view reads only for display', async () => {
   const bounds = { node, workload: 'echo', nodeCount: 1, operations: 1, timers: 2 };
   const view = { node: () => ({ note: `as of ${Date.now()}` }) };
   expect(await verify({ ...bounds, view })).toEqual(await verify(bounds));
-});
-
-it('simulate() warns about a view, which it does not check', async () => {
-  const test = { node: createMachine({}), workload: 'echo', view: { node: () => ({}) } };
-  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  await simulate({ ...test, timeLimit: 1 });
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('simulate() has no view option'));
-  warn.mockRestore();
 });
 
 it("the simulator reports an invariant's error if a node has no worker", async () => {
