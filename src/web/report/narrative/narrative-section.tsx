@@ -2,7 +2,6 @@ import { useReport } from '../report-state.ts';
 import { PropagationDiagram } from '../propagation/propagation-diagram.tsx';
 import {
   describeBounds,
-  explainPropagationDelay,
   findSlowestValue,
   findUnfinishedValues,
   summarizeRun,
@@ -31,9 +30,6 @@ export function NarrativeSection() {
             {bounds ? 'Slowest value with exact times' : 'Slowest value to propagate'}:{' '}
             {data.values?.list[slowest]?.text}
           </h2>
-          {explainPropagationDelay(slowest, data).map((text) => (
-            <p key={text}>{text}</p>
-          ))}
           <PropagationDiagram value={slowest} />
         </>
       )}

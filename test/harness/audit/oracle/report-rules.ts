@@ -2,12 +2,6 @@ import type { Facts, Operation } from './facts.ts';
 import { rule, type Rule } from './rule.ts';
 import { getAdd, getDeliveryTime, getValues } from './set-facts.ts';
 
-const isDuringFault = ({ faults }: Facts, { start }: Operation) =>
-  faults.some(({ from, to }) => from <= start && start < to);
-
-const hasFailed = ({ f, outcome }: Operation) =>
-  outcome === 'info' || (outcome === 'fail' && f !== 'cas');
-
 /**
  * Returns bounds on how long a value took to reach all nodes. It reached a node no sooner
  * than a message that carried it, and no later than a read that returned it.
@@ -61,32 +55,6 @@ export const REPORT_RULES: Rule[] = [
         .map((add) => getPropagation(facts, add))
         .filter(({ least }) => least < Infinity);
       return isQuantile(times, 0.5, parts.slice(0, 3)) && isQuantile(times, 1, parts.slice(3));
-    },
-  ),
-  rule(
-    `Values added during faults took ${DURATION} to propagate\\. Other values took ${DURATION}`,
-    ({ facts }, ...parts) =>
-      [true, false].every((isDuring, index) => {
-        const adds = getAcknowledged(facts).filter((add) => isDuringFault(facts, add) === isDuring);
-        const times = adds.map((add) => getPropagation(facts, add));
-        const isComplete = times.every(({ least }) => least < Infinity);
-        return isComplete && isQuantile(times, 1, parts.slice(3 * index));
-      }),
-  ),
-  rule(
-    'No operation timed out, even during faults',
-    ({ facts }) => !facts.operations.some(hasFailed),
-  ),
-  rule(
-    'During faults, NUMBER of NUMBER operations? failed or timed out(?:, compared with NUMBER of NUMBER at other times)?',
-    ({ facts }, failed, total, otherFailed = '0', otherTotal = '0') => {
-      const counts = [true, false].flatMap((isDuring) => {
-        const operations = facts.operations.filter(
-          (item) => isDuringFault(facts, item) === isDuring,
-        );
-        return [operations.filter(hasFailed).length, operations.length];
-      });
-      return String([failed, total, otherFailed, otherTotal]) === String(counts);
     },
   ),
 ];
