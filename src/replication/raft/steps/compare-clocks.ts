@@ -1,5 +1,5 @@
 import type { EndpointId } from 'maelstate';
-import { getOwn } from '../../../node/wire/get-own.ts';
+import { getOwnProperty } from '../state/get-own-property.ts';
 import { isSelfVoter, getVotingFollowers } from '../state/members.ts';
 import type { FollowerState } from '../state/leader-state.ts';
 import type { RaftState } from '../state/raft-state.ts';
@@ -147,7 +147,7 @@ function logWrongClocks(
     // A clock that agrees with the majority isn't wrong just because cluster time is catching up.
     const isAhead = errorMs > TOLERANCE_MS && min - majority.max > TOLERANCE_MS;
     if (!isAhead && errorMs >= -TOLERANCE_MS) continue;
-    const count = (getOwn(step.leader.wrongClocks, id) ?? 0) + 1;
+    const count = (getOwnProperty(step.leader.wrongClocks, id) ?? 0) + 1;
     counts.push([id, count]);
     if (count !== WRONG_CLOCK_THRESHOLD) continue;
     const seconds = Math.round(Math.abs(errorMs) / 1000);
