@@ -33,6 +33,7 @@ const warnings: Record<string, string[]> = {
   'broadcast: reads-refused-by-one-node': ['mute'],
   'g-counter: final-string-at-all': ['mute'],
   'pn-counter: no-final-reads': ['mute'],
+  'pn-counter: wild-until-the-end': ['impossible sum'],
   'broadcast: reads-repeat-values': ['repeated'],
   'broadcast: reads-return-strings': ['invented'],
   'broadcast: reads-return-values-never-sent': ['invented'],
