@@ -1,3 +1,4 @@
+import { compileFunction } from 'node:vm';
 import {
   and,
   type AnyActorLogic,
@@ -94,7 +95,11 @@ const createChildInput =
     path: `${path}/${name}.${count}`,
   });
 
-function buildAction(spec: ActionSpec, slots: StateSpec['slots'] = {}): unknown {
+/** Gives a function its own source, because a service rejects lookalikes in one list. */
+const withSource = (label: number, run: (args: Args) => void) =>
+  compileFunction(`return (args) => run(args, ${label})`, ['run'])(run);
+
+function buildAction(spec: ActionSpec, slots: StateSpec['slots'] = {}, label = 0): unknown {
   const { kind, to, slot, delay, timerId, style, naming, systemId, syncSnapshot } = spec;
   const timing = { ...(delay && { delay: delay * UNIT_MS }), ...(timerId && { id: timerId }) };
   const event = ({ context }: Args) => ({ type: spec.event, value: context.count });
@@ -131,7 +136,7 @@ function buildAction(spec: ActionSpec, slots: StateSpec['slots'] = {}): unknown 
     case 'note':
     case 'refSend':
       if (!style) return { type: 'custom', params: spec };
-      if (style === 'inline') return (args: Args) => runCustomAction(args, spec);
+      if (style === 'inline') return withSource(label, (args) => runCustomAction(args, spec));
       return enqueueActions(({ enqueue }: any) => enqueue({ type: 'custom', params: spec }));
     default:
       return enqueueActions(({ enqueue, context, system }: Args & { enqueue: any }) => {
@@ -185,7 +190,9 @@ function buildTree(
   );
   const toName = (id: string) => (root.hasDots ? `${id}.v1` : id);
   const stateIds = new Set(listStateIds(root));
-  const buildActions = (specs: ActionSpec[] = []) => specs.map((spec) => buildAction(spec, slots));
+  let actionCount = 0;
+  const buildActions = (specs: ActionSpec[] = []) =>
+    specs.map((spec) => buildAction(spec, slots, actionCount++));
 
   const buildTransition = (source: string, spec: Partial<TransitionSpec> = {}) => ({
     ...(stateIds.has(spec.target ?? '') && {
