@@ -12,13 +12,6 @@ const REPORTED_AFTER_DEDUPLICATION: ReadonlySet<RpcError['reason']> = new Set([
 /** The requests with which a client changes a durable actor. */
 export const ACTOR_COMMANDS: ReadonlySet<string> = new Set(['send', 'start', 'retry', 'end']);
 
-/**
- * Returns whether an earlier attempt could still arrive and be applied after its retry was rejected.
- * An actor doesn't store rejections, and its state can change. Only a used key rejects every attempt.
- */
-export const mayApplyLateAttempt = ({ reason }: RpcError, requestType: string): boolean =>
-  ACTOR_COMMANDS.has(requestType) && reason !== 'key-already-exists';
-
 /** Returns whether the error of a retry also shows that the request's earlier attempts had no effect. */
 export function rulesOutEarlierAttempts({ reason }: RpcError, requestType: string): boolean {
   // An earlier attempt may have been applied to an actor that has since been deleted.
