@@ -124,7 +124,10 @@ async function countCallsOfReads(
     initial: 'a',
     states: { a: state(), b: state(), c: state(), end: { type: 'final', entry: spy() } },
   };
-  const machine = createMachine(config as never, { delays: { soon: spy(3_600_000) } });
+  const machine = createMachine(config as never, {
+    actions: { named: spy() },
+    delays: { soon: spy(3_600_000) },
+  });
   const actors = startActors(machine);
   await actors.start('1');
   for (let step = 0; step < 6; step++)
