@@ -16,19 +16,11 @@ function migrateFromFormat1(
   { snapshot, records, ...rest }: PersistedData,
   emptyLog: ReplicatedLog,
 ): PersistedData {
-  const ranges = [...((snapshot ?? []) as Json[]), ...records] as unknown as (
-    | EntryRange
-    | Format1Range
-  )[];
-  const legacyRanges = ranges.filter((range) => Array.isArray(range));
+  const ranges: unknown[] = [...((snapshot ?? []) as Json[]), ...records];
+  const legacyRanges = ranges.filter((range): range is Format1Range => Array.isArray(range));
   const currentRanges = ranges.filter((range) => !Array.isArray(range));
-  return {
-    ...rest,
-    records: [
-      ...convertFormat1Ranges(legacyRanges, emptyLog),
-      ...currentRanges,
-    ] as unknown as Json[],
-  };
+  const converted = [...convertFormat1Ranges(legacyRanges, emptyLog), ...currentRanges];
+  return { ...rest, records: converted as Json[] };
 }
 
 /**
