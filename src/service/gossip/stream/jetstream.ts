@@ -81,7 +81,7 @@ export class JetStream {
     const copies = `${this.#prefix}copies.`;
     const { error, created, config, state, cluster } = await this.#call<StreamInfo>('INFO', {
       subjects_filter: `${copies}*`,
-    }).catch((reason: unknown) => this.#explain(reason));
+    }).catch(this.#explain);
     if (error?.err_code === NO_STREAM) return undefined;
     if (error?.err_code === NOT_ENABLED_FOR_ACCOUNT)
       throw new NoJetStreamError('this NATS account has no JetStream');
@@ -102,9 +102,8 @@ export class JetStream {
   async create(): Promise<void> {
     const config = { name: this.name, subjects: [`${this.#prefix}>`], discard: 'new' };
     for (let replicas = this.#wire.connection.info?.cluster ? REPLICAS : 1; ; replicas = 1) {
-      const { error } = await this.#call('CREATE', { ...config, num_replicas: replicas }).catch(
-        (reason: unknown) => this.#explain(reason),
-      );
+      const body = { ...config, num_replicas: replicas };
+      const { error } = await this.#call('CREATE', body).catch(this.#explain);
       if (!error || (await this.inspect())) return; // Another process may have been faster.
       if (replicas === 1) throw new Error(error.description);
     }
@@ -183,7 +182,7 @@ export class JetStream {
   }
 
   /** Throws a `NoJetStreamError` if the failure of a request shows that, and else the same error. */
-  #explain(error: unknown): never {
+  readonly #explain = (error: unknown): never => {
     if (hasName(error, 'PermissionViolationError'))
       throw new NoJetStreamError('this NATS user has no permission to use JetStream');
     // A monitoring tool that subscribes to all subjects turns "no responders" into a timeout.
@@ -191,5 +190,5 @@ export class JetStream {
     if (hasNoResponse && this.#wire.isOpen && !this.#wire.connection.info?.jetstream)
       throw new NoJetStreamError('the NATS server has no JetStream');
     throw error;
-  }
+  };
 }

@@ -1,16 +1,11 @@
 import type { GossipProgress } from '../../../node/api/service-status.ts';
+import { withAnySignal } from '../../common/any-signal.ts';
 import { waitForCallback } from '../../common/sleep.ts';
-
-interface Waiter {
-  test(progress: GossipProgress): boolean;
-  resolve(): void;
-  reject(error: unknown): void;
-}
 
 /** Lets any number of callers wait for a gossip node's progress, with one actor subscription. */
 export class ProgressTracker {
   onChange: ((progress: GossipProgress) => void) | undefined;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters = new Set<() => void>();
   readonly #ending = new AbortController();
   #current: GossipProgress;
 
@@ -32,13 +27,12 @@ export class ProgressTracker {
     if (isSameProgress(progress, this.#current)) return;
     this.#current = progress;
     this.onChange?.(progress);
-    for (const waiter of this.#waiters) if (waiter.test(progress)) waiter.resolve();
+    for (const check of this.#waiters) check();
   }
 
   /** Rejects all waits, including later ones. Call this when the node has stopped. */
   end(error: Error): void {
     this.#ending.abort(error);
-    for (const waiter of this.#waiters) waiter.reject(error);
   }
 
   /**
@@ -46,15 +40,16 @@ export class ProgressTracker {
    *
    * @throws The signal's reason, or the error that was passed to `end`.
    */
-  async waitFor(test: Waiter['test'], signal?: AbortSignal): Promise<void> {
+  async waitFor(test: (progress: GossipProgress) => boolean, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
     if (test(this.#current)) return;
-    this.ended.throwIfAborted();
-    await waitForCallback<void>((resolve, reject) => {
-      const waiter = { test, resolve, reject };
-      this.#waiters.add(waiter);
-      return () => this.#waiters.delete(waiter);
-    }, signal);
+    const register = (resolve: () => void) => {
+      const check = () => test(this.#current) && resolve();
+      this.#waiters.add(check);
+      return () => this.#waiters.delete(check);
+    };
+    const signals = signal ? [signal, this.ended] : [this.ended];
+    await withAnySignal(signals, (stop) => waitForCallback<void>(register, stop));
   }
 }
 
