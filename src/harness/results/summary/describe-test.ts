@@ -24,22 +24,9 @@ export interface TestSummary {
 }
 
 /** Formats the short summary of a test, and where its files are. */
-export function describeTest(
-  {
-    options,
-    rules,
-    outcome,
-    causes,
-    seconds,
-    folder,
-    report,
-    inspection,
-    command,
-    play,
-  }: TestSummary,
-  screen: Screen,
-  lastRows: readonly Row[] = [],
-): string {
+export function describeTest(test: TestSummary, screen: Screen, lastRows: readonly Row[] = []) {
+  const { options, rules, outcome, causes, seconds, folder, report, inspection, command, play } =
+    test;
   const more: Row[] = [
     ...formatSpeedRows(outcome.simulatedSeconds, seconds),
     ['results', folder, 'copy'],
