@@ -1,11 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import { Outage } from './outage.ts';
 import type { Peers } from './peers.ts';
 import type { Shard, ShardOptions } from './shard.ts';
 import type { DefinitionRegistry } from './shards/definitions.ts';
 import { getShare, listMembers, renewMembership } from './shards/membership.ts';
-import { readLeases, RENEWALS_PER_LEASE } from './tables/lease.ts';
+import { readLeases, RENEWALS_PER_LEASE, type Lease } from './tables/lease.ts';
 
 /** How often the leases are read. */
 export const LEASE_POLL_MS = 100;
@@ -28,13 +27,15 @@ export interface LeasePollerOptions extends Pick<
 export class LeasePoller {
   /** The other processes that can run shards. */
   members: string[] = [];
-  readonly outage = new Outage();
+  /** Why this process cannot read or take leases, if it cannot. */
+  problem: string | undefined;
   /** Whether this process is releasing the shards that exceed its share. */
   isHandingOver = false;
   readonly #options: LeasePollerOptions;
   readonly #shards: readonly Shard[];
   readonly #peers: Peers;
   #renewedAt = -Infinity;
+  #gracePeriodEnd = -Infinity;
   /** An error that retrying can't fix. It ends `run`. */
   #fatalError: Error | undefined;
   #isStopped = false;
@@ -108,7 +109,7 @@ export class LeasePoller {
     const { toRelease, toAcquire } = this.#planMoves();
     if (toRelease.length > 0 && !this.isHandingOver) void this.#handOver(toRelease);
     // With a lease to take, only a successful write shows that the database has recovered.
-    if (toAcquire.length === 0) this.outage.end();
+    if (toAcquire.length === 0) this.problem = undefined;
     if (this.#shards.some(({ ownerId }) => ownerId !== '')) onReady();
     for (const shard of toAcquire) await this.#acquire(shard, onReady);
   }
@@ -141,19 +142,34 @@ export class LeasePoller {
   async #acquire(shard: Shard, onReady: () => void): Promise<void> {
     const { lease, state } = shard;
     const hasOtherHolder = state.holder !== '' && state.holder !== this.#options.tables.processId;
-    if (hasOtherHolder && (await this.outage.mustWaitForHolder(lease))) return;
+    if (hasOtherHolder && (await this.#mustWaitForHolder(lease))) return;
     const takeover = await lease.acquire();
     if (!takeover) return;
     if (!this.#mayAcquire) return lease.release(); // A shutdown started during the statement.
     const onOwned = () => {
-      this.outage.end();
+      this.problem = undefined;
       onReady();
     };
     shard.run(takeover, onOwned, (error) => this.#recordFailure(error));
   }
 
+  /**
+   * During a database outage, leases expire although their holders are healthy. When the outage ends,
+   * a grace period gives those holders time to renew, so that their promises continue.
+   *
+   * @throws DatabaseError if the outage isn't over
+   */
+  async #mustWaitForHolder(lease: Lease): Promise<boolean> {
+    if (this.problem !== undefined) {
+      await lease.probe(); // A server that can be read may still reject writes.
+      this.#gracePeriodEnd = performance.now() + lease.durationMs / 2;
+      this.problem = undefined;
+    }
+    return performance.now() < this.#gracePeriodEnd;
+  }
+
   #recordFailure(error: Error): void {
     if (error instanceof UsageError) this.#fatalError = error;
-    else this.outage.start(error.message);
+    else this.problem = error.message;
   }
 }

@@ -17,7 +17,7 @@ import { startLeaseThread } from './lease-thread.ts';
 import type { PostgresSettings } from './options.ts';
 import { errorBody } from './peers.ts';
 import { PostgresNode } from './postgres-node.ts';
-import { DefinitionRegistry } from './shards/definitions.ts';
+import { registerDefinition, type DefinitionRegistry } from './shards/definitions.ts';
 import { enableShards } from './shards/enable-shards.ts';
 import { Lease } from './tables/lease.ts';
 import { prepareSchema, type Tables } from './tables/schema.ts';
@@ -54,11 +54,17 @@ export function createPostgresBackend(
 
   return {
     async connect(signal) {
-      const onProblem = (problem: string) => {
-        if (problem !== startupProblem) log(`${problem} (retrying)`, 'warning');
-        startupProblem = problem;
-      };
-      definitions = await retryTransient(() => prepareDatabase(setup, signal), onProblem, signal);
+      for (;;) {
+        try {
+          definitions = await prepareDatabase(setup, signal);
+          return;
+        } catch (error) {
+          if (signal.aborted || !(error instanceof DatabaseError && error.isTransient)) throw error;
+          if (error.message !== startupProblem) log(`${error.message} (retrying)`, 'warning');
+          startupProblem = error.message;
+        }
+        await delay(STARTUP_RETRY_MS, undefined, { signal });
+      }
     },
     start() {
       if (url !== undefined) stopLeaseThread = startLeaseThread(url, tables, settings, log);
@@ -123,25 +129,7 @@ async function prepareDatabase(
     await restoreToPostgres(restore, tables, { definition, program, log, shardCount }, signal);
   if (await enableShards(tables, storage, shardCount))
     log(`Divided the actors into ${shardCount} shards`);
-  return shardCount === undefined ? undefined : DefinitionRegistry.register(tables, storage);
-}
-
-/** Repeats `attempt` until it succeeds, fails with an error that isn't transient, or `signal` aborts. */
-async function retryTransient<T>(
-  attempt: () => Promise<T>,
-  onProblem: (problem: string) => void,
-  signal: AbortSignal,
-): Promise<T> {
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      const isTransient = error instanceof DatabaseError && error.isTransient;
-      if (signal.aborted || !isTransient) throw error;
-      onProblem(error.message);
-    }
-    await delay(STARTUP_RETRY_MS, undefined, { signal });
-  }
+  return shardCount === undefined ? undefined : registerDefinition(tables, storage);
 }
 
 /** Runs the node, and tells the service's lifecycle when it is ready or has failed. */

@@ -24,7 +24,8 @@ export async function keepLease(
   let unreachableSince: number | undefined;
   await sleep(intervalMs, signal);
   while (!signal.aborted) {
-    const isRenewed = await tryRenew(lease, clock);
+    const isRenewed = await renewLease(lease, clock).catch(() => undefined);
+    if (isRenewed === false) throw createTakeoverError();
     if (isRenewed) onRenewed();
     const error = isRenewed ? undefined : await confirmHolder(lease, processId);
     if (error) {
@@ -37,22 +38,12 @@ export async function keepLease(
   }
 }
 
-/**
- * Renews the lease, and synchronizes the clock with the response. Returns `false` if the database failed.
- *
- * @throws RpcError if another process took over
- */
-async function tryRenew(lease: Lease, clock: ActorClock): Promise<boolean> {
+/** Renews the lease, and synchronizes the clock with the response. Returns `false` if another process took over. */
+export async function renewLease(lease: Lease, clock: ActorClock): Promise<boolean> {
   const sentAt = clock.now();
-  let serverTime: number | undefined;
-  try {
-    serverTime = await lease.renew(sentAt);
-  } catch {
-    return false;
-  }
-  if (serverTime === undefined) throw createTakeoverError();
-  clock.synchronize(sentAt, serverTime);
-  return true;
+  const serverTime = await lease.renew(sentAt);
+  if (serverTime !== undefined) clock.synchronize(sentAt, serverTime);
+  return serverTime !== undefined;
 }
 
 /**

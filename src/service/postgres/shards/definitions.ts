@@ -16,8 +16,6 @@ interface DefinitionRow {
   header: string;
 }
 
-const getRowPrefix = ({ machine }: Tables) => `${machine}@`;
-
 /** Selects the definitions, given their prefix as `$1`. Another machine's name can have that prefix too, but no lease has the token -1. */
 const IS_DEFINITION = `starts_with(machine, $1) AND token = -1`;
 
@@ -26,66 +24,51 @@ const IS_DEFINITION = `starts_with(machine, $1) AND token = -1`;
  * row in `machines` that is named `MACHINE@DIGEST`. Its `clock` is `deployedAt`, its `header` has the
  * machine's `version`, and its lease is renewed by the processes that run it.
  */
-export class DefinitionRegistry implements Definitions {
-  readonly own: Definition;
-  readonly #tables: Tables;
-  readonly #rowName: string;
-  readonly #listRunning: () => Promise<Definition[]>;
-
-  private constructor(tables: Tables, rowName: string, own: Definition) {
-    const { database, schema } = tables;
-    this.own = own;
-    this.#tables = tables;
-    this.#rowName = rowName;
-    this.#listRunning = createBatchReader(async () => {
-      const rows = await database.read<DefinitionRow>(
-        `SELECT clock, header FROM ${schema}.machines WHERE ${IS_DEFINITION} AND lease_until > now()`,
-        [getRowPrefix(tables)],
-      );
-      return rows.map(toDefinition);
-    });
-  }
-
-  /** Adds this process's definition unless it is known, and deletes the least recently used definitions. */
-  static async register(tables: Tables, storage: ActorStorage): Promise<DefinitionRegistry> {
-    const { database, schema } = tables;
-    const { digest, version } = storage.identifyDefinition();
-    const prefix = getRowPrefix(tables);
-    // Unlike a counter, a time also orders the deliveries that are restored into an empty schema.
-    // A new definition is later than every known one, even if the clock was set back. A known
-    // definition keeps its time, so a rollback doesn't make it the latest.
-    const [row] = await database.control<DefinitionRow>(
-      `DELETE FROM ${schema}.machines WHERE machine <> $2 AND machine IN (
-         SELECT machine FROM ${schema}.machines WHERE ${IS_DEFINITION}
-         ORDER BY lease_until DESC OFFSET ${MAX_DEFINITIONS - 1});
-       INSERT INTO ${schema}.machines (machine, token, lease_until, header, clock)
-       SELECT $2::text, -1, ${getLeaseEnd(ROLLBACK_AFTER_MS)}, $3::text,
-         greatest(floor(extract(epoch FROM clock_timestamp()) * 1000), max(clock) + 1)
-       FROM ${schema}.machines WHERE ${IS_DEFINITION}
-       ON CONFLICT (machine) DO UPDATE SET lease_until = excluded.lease_until
-       RETURNING clock, header, ${REQUIRE_FLUSH}`,
-      [prefix, prefix + digest, JSON.stringify({ machineVersion: version })],
-    );
-    return new DefinitionRegistry(tables, prefix + digest, toDefinition(row as DefinitionRow));
-  }
-
+export interface DefinitionRegistry extends Definitions {
   /** Records that this process still runs its definition. */
-  async renew(leaseMs: number): Promise<void> {
-    const { database, schema } = this.#tables;
-    await database.control(
-      `UPDATE ${schema}.machines SET lease_until = ${getLeaseEnd(Math.max(ROLLBACK_AFTER_MS, leaseMs))} WHERE machine = $1`,
-      [this.#rowName],
-    );
-  }
+  renew(leaseMs: number): Promise<unknown>;
+}
 
-  /** Returns whether a definition is later than every definition that a process has recently run. */
-  async isRolledBack(definition: Definition): Promise<boolean> {
-    try {
-      return (await this.#listRunning()).every((running) => isLater(definition, running));
-    } catch {
-      return false; // The owners of the shards report database errors.
-    }
-  }
+/** Adds this process's definition unless it is known, and deletes the least recently used definitions. */
+export async function registerDefinition(
+  { database, schema, machine }: Tables,
+  storage: ActorStorage,
+): Promise<DefinitionRegistry> {
+  const { digest, version } = storage.identifyDefinition();
+  const prefix = `${machine}@`;
+  // Unlike a counter, a time also orders the deliveries that are restored into an empty schema.
+  // A new definition is later than every known one, even if the clock was set back. A known
+  // definition keeps its time, so a rollback doesn't make it the latest.
+  const [row] = await database.control<DefinitionRow>(
+    `DELETE FROM ${schema}.machines WHERE machine <> $2 AND machine IN (
+       SELECT machine FROM ${schema}.machines WHERE ${IS_DEFINITION}
+       ORDER BY lease_until DESC OFFSET ${MAX_DEFINITIONS - 1});
+     INSERT INTO ${schema}.machines (machine, token, lease_until, header, clock)
+     SELECT $2::text, -1, ${getLeaseEnd(ROLLBACK_AFTER_MS)}, $3::text,
+       greatest(floor(extract(epoch FROM clock_timestamp()) * 1000), max(clock) + 1)
+     FROM ${schema}.machines WHERE ${IS_DEFINITION}
+     ON CONFLICT (machine) DO UPDATE SET lease_until = excluded.lease_until
+     RETURNING clock, header, ${REQUIRE_FLUSH}`,
+    [prefix, prefix + digest, JSON.stringify({ machineVersion: version })],
+  );
+  const listRunning = createBatchReader(() =>
+    database.read<DefinitionRow>(
+      `SELECT clock, header FROM ${schema}.machines WHERE ${IS_DEFINITION} AND lease_until > now()`,
+      [prefix],
+    ),
+  );
+  return {
+    own: toDefinition(row as DefinitionRow),
+    renew: (leaseMs) =>
+      database.control(
+        `UPDATE ${schema}.machines SET lease_until = ${getLeaseEnd(Math.max(ROLLBACK_AFTER_MS, leaseMs))} WHERE machine = $1`,
+        [prefix + digest],
+      ),
+    isRolledBack: (definition) =>
+      listRunning()
+        .then((rows) => rows.every((running) => isLater(definition, toDefinition(running))))
+        .catch(() => false), // The owners of the shards report database errors.
+  };
 }
 
 const toDefinition = ({ clock, header }: DefinitionRow): Definition => ({
