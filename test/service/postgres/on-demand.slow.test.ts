@@ -72,7 +72,8 @@ const filter = fc.oneof(
 
 test('the actor cache evicts the least recently used actors by size, but never a held one', async () => {
   const evicted: string[] = [];
-  const read = async (ids: string[]) => ids.map((id) => [id, {} as never, 100_000] as const);
+  const read = async (ids: string[]) =>
+    new Map(ids.map((id) => [id, { actor: {} as never, bytes: 100_000 }]));
   const cache = new ActorCache(700_000, read, (id) => evicted.push(id));
   await cache.hold(['held'], async () => {
     for (const id of ['a', 'b', 'a', 'c', 'd']) await cache.hold([id], async () => {});

@@ -17,17 +17,19 @@ const PAGE_TIMEOUT_MS = 8000;
 
 export type ActorPage = [id: string, actor: PersistedActor][];
 
-/** Reads actors by ID. For each actor that exists, returns its ID, its record, and its size in bytes. */
+/** Reads the actors that exist, by ID, each with its size in bytes. */
 export async function readActors({ database, schema, machine }: Tables, ids: readonly string[]) {
   const rows = await database.read<{ data: string }>(
     `SELECT data FROM ${schema}.actors WHERE machine = $1 AND id = ANY ($2)`,
     [machine, ids.map(toRowKey)],
     PAGE_TIMEOUT_MS,
   );
-  return rows.map((row) => {
-    const [, id, actor] = parseData<PersistedActor>(row);
-    return [id, actor, Buffer.byteLength(row.data)] as const;
-  });
+  return new Map(
+    rows.map((row) => {
+      const [, id, actor] = parseData<PersistedActor>(row);
+      return [id, { actor, bytes: Buffer.byteLength(row.data) }];
+    }),
+  );
 }
 
 /** Yields the actors after an ID in the table's order. It omits only actors that fail a condition. */

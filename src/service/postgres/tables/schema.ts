@@ -188,46 +188,36 @@ async function discardStaleAdditions(query: Query, schema: string): Promise<void
   );
 }
 
-/** Runs PL/pgSQL statements if a condition holds. No other process changes the schema in between. */
-const runIf = (query: Query, condition: string, statements: string) =>
-  query(
-    `${LOCK_SCHEMA}; DO $$ BEGIN IF ${condition} THEN ${statements} END IF; END $$`,
-    [],
-    MIGRATION_TIMEOUT_MS,
-  );
+/**
+ * Runs PL/pgSQL statements if a condition holds. No other process changes the schema in between.
+ *
+ * @param advice the message of the `UsageError` if the role lacks a privilege
+ */
+async function runIf(query: Query, condition: string, statements: string, advice?: string) {
+  const text = `${LOCK_SCHEMA}; DO $$ BEGIN IF ${condition} THEN ${statements} END IF; END $$`;
+  await query(text, [], MIGRATION_TIMEOUT_MS).catch((error: DatabaseError) => {
+    throw advice && error.code === NO_PRIVILEGE ? new UsageError(advice) : error;
+  });
+}
 
-/** @throws UsageError with the SQL for an administrator, if the role cannot apply the additions */
-async function applyAdditions(query: Query, schema: string, role: string): Promise<void> {
+function applyAdditions(query: Query, schema: string, role: string): Promise<void> {
   const additions = buildAdditions(schema);
-  try {
-    await runIf(query, `to_regclass('${schema}.schema_additions') IS NULL`, additions);
-  } catch (error) {
-    if ((error as DatabaseError).code !== NO_PRIVILEGE) throw error;
-    throw new UsageError(
-      `This release adds tables to the PostgreSQL schema ${schema}, but the role ${role} lacks CREATE on that schema. Have an administrator run this SQL, which is safe while the service is running, and then start again:
+  const advice = `This release adds tables to the PostgreSQL schema ${schema}, but the role ${role} lacks CREATE on that schema. Have an administrator run this SQL, which is safe while the service is running, and then start again:
 
 BEGIN;${additions}
 GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA ${schema} TO ${role};
 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA ${schema} TO ${role};
-COMMIT;`,
-    );
-  }
+COMMIT;`;
+  return runIf(query, `to_regclass('${schema}.schema_additions') IS NULL`, additions, advice);
 }
 
-/** @throws UsageError with the SQL for an administrator, if the role cannot replace the function */
-async function repairWriteFunction(query: Query, schema: string, role: string): Promise<void> {
+function repairWriteFunction(query: Query, schema: string, role: string): Promise<void> {
   const definition = buildWriteFunction(schema);
-  try {
-    await runIf(query, isWriteFunctionOutdated(schema), definition);
-  } catch (error) {
-    if ((error as DatabaseError).code !== NO_PRIVILEGE) throw error;
-    throw new UsageError(
-      `The PostgreSQL schema ${schema} was renamed, so its function write_changes must be replaced, but the role ${role} doesn't own that function or lacks CREATE on the schema. Have an administrator run this SQL, and then start again:
+  const advice = `The PostgreSQL schema ${schema} was renamed, so its function write_changes must be replaced, but the role ${role} doesn't own that function or lacks CREATE on the schema. Have an administrator run this SQL, and then start again:
 
 BEGIN;${definition}
-COMMIT;`,
-    );
-  }
+COMMIT;`;
+  return runIf(query, isWriteFunctionOutdated(schema), definition, advice);
 }
 
 /** @throws UsageError if a newer release has upgraded the schema */

@@ -23,11 +23,6 @@ interface CacheEntry {
   holdCount: number;
 }
 
-/** Returns the actors that exist, out of those with these IDs. */
-type RowReader = (
-  ids: string[],
-) => Promise<(readonly [id: string, actor: PersistedActor, bytes: number])[]>;
-
 /**
  * The actors that the owner has in memory. An actor is written only while it is held, and it is
  * read from the table only while it is absent, so a read never races with a write. An actor is
@@ -45,14 +40,12 @@ export class ActorCache {
   /** @param maxBytes limits the memory of the actors that nothing holds */
   constructor(
     maxBytes: number,
-    read: RowReader,
+    read: (ids: string[]) => Promise<Map<string, StoredRow>>,
     onEvict: (id: string, actor: PersistedActor | undefined) => void,
   ) {
     this.#maxBytes = maxBytes;
     this.#onEvict = onEvict;
-    this.#read = createBatchReader(
-      async (ids) => new Map((await read(ids)).map(([id, actor, bytes]) => [id, { actor, bytes }])),
-    );
+    this.#read = createBatchReader(read);
   }
 
   get(id: string): PersistedActor | undefined {
