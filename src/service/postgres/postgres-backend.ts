@@ -68,9 +68,12 @@ export function createPostgresBackend(
     },
     start() {
       if (url !== undefined) stopLeaseThread = startLeaseThread(url, tables, settings, log);
-      const { isShuttingDown } = context;
+      const { isShuttingDown, hasStarted, send } = context;
       node = new PostgresNode({ program, tables, log, definitions, isShuttingDown, ...settings });
-      running = runAndReport(node, context);
+      // The node reports after every poll that it is ready.
+      running = node
+        .run(() => hasStarted() || isShuttingDown() || send({ type: 'node.started' }))
+        .catch((error: Error) => send({ type: 'node.stopped', failure: error.message }));
     },
     announce: (address) =>
       log(address ? `${tables.machine} is listening on ${address}` : 'Connected to PostgreSQL'),
@@ -130,15 +133,4 @@ async function prepareDatabase(
   if (await enableShards(tables, storage, shardCount))
     log(`Divided the actors into ${shardCount} shards`);
   return shardCount === undefined ? undefined : registerDefinition(tables, storage);
-}
-
-/** Runs the node, and tells the service's lifecycle when it is ready or has failed. */
-function runAndReport(node: PostgresNode, context: ServiceContext): Promise<void> {
-  // The node reports after every poll that it is ready. The promise passes on only the first report.
-  let onReady = () => {};
-  const ready = new Promise<void>((resolve) => (onReady = resolve));
-  void ready.then(() => context.send({ type: 'node.started' }));
-  return node
-    .run(onReady)
-    .catch((error: Error) => context.send({ type: 'node.stopped', failure: error.message }));
 }

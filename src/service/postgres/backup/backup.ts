@@ -26,8 +26,16 @@ export async function startBackup(
   program: ActorProgram,
   signal: AbortSignal,
 ): Promise<Backup> {
-  const pages = new PageChannel();
-  const onAbort = () => pages.fail('The service is stopping.');
+  // Passes pages from the transaction to the backup's reader, one at a time.
+  let controller: TransformStreamDefaultController<BackupPage>;
+  const { readable, writable } = new TransformStream<BackupPage, BackupPage>({
+    start: (started) => void (controller = started),
+  });
+  const writer = writable.getWriter();
+  /** Fails both the reader and a pending write. */
+  const fail = (reason: string) =>
+    controller.error(new Error(`A backup was interrupted. ${reason}`));
+  const onAbort = () => fail('The service is stopping.');
   signal.addEventListener('abort', onAbort);
 
   // The transaction continues after `onSnapshot`. From then on, only the pages report its errors.
@@ -37,12 +45,15 @@ export async function startBackup(
         await query(IN_INDEX_ORDER);
         const { snapshot, keysSwapped } = await readSnapshot(tables, query, program);
         onSnapshot(snapshot);
-        for await (const page of readPages(tables, query, keysSwapped)) await pages.write(page);
+        for await (const page of readPages(tables, query, keysSwapped)) {
+          const timer = setTimeout(fail, READER_TIMEOUT_MS, 'Its client stopped reading.');
+          await writer.write(page).finally(() => clearTimeout(timer));
+        }
       }, 'REPEATABLE READ');
-      await pages.close();
+      await writer.close();
     } catch (error) {
       const text = describeFailure(error as Error | undefined);
-      pages.fail(text);
+      fail(text);
       throw new RpcError('temporarily-unavailable', text);
     } finally {
       signal.removeEventListener('abort', onAbort);
@@ -51,41 +62,13 @@ export async function startBackup(
   const snapshot = await new Promise<Backup['snapshot']>((resolve, reject) => {
     runTransaction(resolve).catch(reject);
   });
-  return { kind: program.name, snapshot, pages: pages.read() };
+  return { kind: program.name, snapshot, pages: readable.values() as BackupPages };
 }
 
 function describeFailure(error: Error | undefined): string {
   if (error instanceof QueueTimeoutError)
     return 'Another backup or a restore is in progress. Retry later.';
   return error?.message ?? ''; // A reader that cancels need not give a reason.
-}
-
-/** Passes pages from the transaction to the backup's reader, one at a time. */
-class PageChannel {
-  #controller: TransformStreamDefaultController<BackupPage> | undefined;
-  readonly #stream = new TransformStream<BackupPage, BackupPage>({
-    start: (controller) => void (this.#controller = controller),
-  });
-  readonly #writer = this.#stream.writable.getWriter();
-
-  read(): BackupPages {
-    return this.#stream.readable.values() as BackupPages;
-  }
-
-  /** Resolves when the reader has taken the page. Rejects if the reader cancels or stalls. */
-  async write(page: BackupPage): Promise<void> {
-    const timer = setTimeout(() => this.fail('Its client stopped reading.'), READER_TIMEOUT_MS);
-    await this.#writer.write(page).finally(() => clearTimeout(timer));
-  }
-
-  close(): Promise<void> {
-    return this.#writer.close();
-  }
-
-  /** Fails both the reader and a pending write. */
-  fail(reason: string): void {
-    this.#controller?.error(new Error(`A backup was interrupted. ${reason}`));
-  }
 }
 
 /** Reads everything except actors and idempotency keys. Both back ends use a Raft snapshot as the format. */

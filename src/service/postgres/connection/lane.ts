@@ -12,7 +12,7 @@ export class Lane {
   readonly #checkOut: () => Promise<PostgresConnection>;
   readonly #queue = new TaskQueue();
   /** Whether the lane keeps its connection between statements, instead of returning it to the pool. */
-  #isReserved: boolean;
+  isReserved: boolean;
   #connection: PostgresConnection | undefined;
   /** The pending request for a connection. After a timeout, it keeps its place in the pool's queue. */
   #connecting: Promise<void> | undefined;
@@ -23,11 +23,7 @@ export class Lane {
 
   constructor(checkOut: () => Promise<PostgresConnection>, isReserved: boolean) {
     this.#checkOut = checkOut;
-    this.#isReserved = isReserved;
-  }
-
-  get isReserved(): boolean {
-    return this.#isReserved;
+    this.isReserved = isReserved;
   }
 
   get isSuspended(): boolean {
@@ -40,13 +36,13 @@ export class Lane {
 
   /** Gets the reserved connection in advance, or replaces it if it has broken. */
   reserve(): void {
-    if (!this.#isReserved || this.#connection || this.#queue.isBusy) return;
+    if (!this.isReserved || this.#connection || this.#queue.isBusy) return;
     this.run(async () => {}, 0).catch(() => {}); // The next statement reports the error.
   }
 
   /** Returns the connection to the pool as soon as it is idle. Later statements borrow one. */
   unreserve(): void {
-    this.#isReserved = false;
+    this.isReserved = false;
     if (!this.#queue.isBusy) this.#release();
   }
 
@@ -61,7 +57,7 @@ export class Lane {
       try {
         return await work(this.#connection ?? (await this.#connect()));
       } finally {
-        if (!this.#isReserved) this.#release();
+        if (!this.isReserved) this.#release();
       }
     };
     return this.#queue.run(task, { ms: waitMs, Error: QueueTimeoutError });
@@ -96,7 +92,7 @@ export class Lane {
     connection.on('error', this.discard);
     this.#connection = connection;
     // The statement that requested the connection may have timed out.
-    if (!this.#isReserved && !this.#queue.isBusy) this.#release();
+    if (!this.isReserved && !this.#queue.isBusy) this.#release();
   }
 
   #extendBackoff(error: DatabaseError): void {

@@ -30,34 +30,26 @@ export async function enableShards(
   storage: ActorStorage,
   count?: number,
 ): Promise<boolean> {
-  const { database } = tables;
+  const { database, schema, machine } = tables;
+  const readRow = async (query: Query, lock = ''): Promise<MachineRow> => {
+    const text = `SELECT header, clock FROM ${schema}.machines WHERE machine = $1 ${lock}`;
+    return (await query<MachineRow>(text, [machine]))[0] ?? { header: null, clock: 0 };
+  };
   const needsDividing = ({ header }: MachineRow) => {
-    checkShardCount(tables.machine, header, count);
+    checkShardCount(machine, header, count);
     return parseHeader(header).shards !== count;
   };
   // The first check takes no lock, so an ordinary start never waits for the owner.
-  const unlockedRow = await readMachineRow(tables, database.control);
+  const unlockedRow = await readRow(database.control);
   if (!needsDividing(unlockedRow) || count === undefined) return false;
   return database.transaction(async (query) => {
-    const row = await readMachineRow(tables, query, 'FOR UPDATE');
+    const row = await readRow(query, 'FOR UPDATE');
     if (!needsDividing(row)) return false; // Another process has just divided the machine.
     await divide(tables, storage, row, count, (text, values) =>
       query(text, values, BULK_TIMEOUT_MS),
     );
     return true;
   });
-}
-
-async function readMachineRow(
-  { schema, machine }: Tables,
-  query: Query,
-  lock: '' | 'FOR UPDATE' = '',
-): Promise<MachineRow> {
-  const [row] = await query<MachineRow>(
-    `SELECT header, clock FROM ${schema}.machines WHERE machine = $1 ${lock}`,
-    [machine],
-  );
-  return row ?? { header: null, clock: 0 };
 }
 
 /** @param query runs in a transaction that has locked the machine's row */
