@@ -1,18 +1,16 @@
-import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
 import type { PersistedActor } from '../state/persisted-actor.ts';
 import type { AtomicWrite } from '../host/environment/actor-writer.ts';
 import type { PersistedChange, DeliveryUpdates } from '../state/stored-state.ts';
 import { MAX_BATCH_LENGTH, measureChange, sumLengths } from '../state/change-size.ts';
 import type { IdempotencyRecord } from '../requests/idempotency.ts';
 
-/**
- * Records that are committed along with a batch of actor changes. `untaken` holds the idempotency
- * records of unhandled events.
- */
-type BatchMetadata = { untaken: IdempotencyRecord[] } & Required<DeliveryUpdates>;
+/** The writes of one Raft entry. `untaken` holds the idempotency records of unhandled events. */
+interface Batch extends Required<DeliveryUpdates> {
+  changes: PersistedChange[];
+  untaken: IdempotencyRecord[];
+}
 
-/** Commits one batch as a single Raft entry. */
-export type BatchWriter = (changes: PersistedChange[], metadata: BatchMetadata) => Promise<void>;
+export type BatchWriter = (batch: Batch) => Promise<void>;
 
 /**
  * Creates a group commit function, which combines the writes from one event loop iteration into one
@@ -24,32 +22,24 @@ export function createGroupCommit(
   write: BatchWriter,
   getStoredActor: (id: string) => PersistedActor | undefined,
 ): AtomicWrite {
-  let batch:
-    | { changes: PersistedChange[]; metadata: BatchMetadata; written: Promise<void> }
-    | undefined;
-  let length = 0;
+  let open: { batch: Batch; length: number; written: Promise<void> } | undefined;
   return (change, receipt, { arrivals = [], settled = [] } = {}): Promise<void> => {
+    const untaken = receipt ? [receipt] : [];
     const changeLength = change ? measureChange(change, getStoredActor) : 0;
-    const added =
-      changeLength +
-      (receipt ? estimateJsonLength(receipt) : 0) +
-      sumLengths(arrivals) +
-      sumLengths(settled);
-    if (!batch || (added > 0 && length + added > MAX_BATCH_LENGTH)) {
-      const changes: PersistedChange[] = [];
-      const metadata: BatchMetadata = { untaken: [], arrivals: [], settled: [] };
-      const nextIteration = new Promise<void>((resolve) => setImmediate(resolve));
-      const written = nextIteration.then(() => {
-        if (batch?.changes === changes) batch = undefined;
-        return write(changes, metadata);
+    const added = changeLength + sumLengths([...untaken, ...arrivals, ...settled]);
+    if (!open || (added > 0 && open.length + added > MAX_BATCH_LENGTH)) {
+      const batch: Batch = { changes: [], untaken: [], arrivals: [], settled: [] };
+      const written = new Promise((resolve) => setImmediate(resolve)).then(() => {
+        if (open?.batch === batch) open = undefined;
+        return write(batch);
       });
-      [batch, length] = [{ changes, metadata, written }, 0];
+      open = { batch, length: 0, written };
     }
-    if (change) batch.changes.push(change);
-    if (receipt) batch.metadata.untaken.push(receipt);
-    batch.metadata.arrivals.push(...arrivals);
-    batch.metadata.settled.push(...settled);
-    length += added;
-    return batch.written;
+    if (change) open.batch.changes.push(change);
+    open.batch.untaken.push(...untaken);
+    open.batch.arrivals.push(...arrivals);
+    open.batch.settled.push(...settled);
+    open.length += added;
+    return open.written;
   };
 }

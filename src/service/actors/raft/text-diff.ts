@@ -33,103 +33,59 @@ export function diffText(before: string, after: string): TextChange[] | undefine
   return length < after.length / 2 ? changes : undefined;
 }
 
-function computeEdits(before: string, after: string): TextChange[] {
+function computeEdits(original: string, target: string): TextChange[] {
   const changes: TextChange[] = [];
-  let [beforeOffset, afterOffset] = [0, 0];
+  // What remains to be compared. V8 doesn't copy the text of a slice.
+  let [before, after] = [original, target];
   for (;;) {
-    const matchLength = measureCommonPrefix(before, beforeOffset, after, afterOffset);
-    beforeOffset += matchLength;
-    afterOffset += matchLength;
-    if (beforeOffset === before.length && afterOffset === after.length) return changes;
-    const isUnderEditLimit = changes.length < MAX_EDITS;
+    const matchLength = measureCommonPrefix(before, after);
+    [before, after] = [before.slice(matchLength), after.slice(matchLength)];
+    if (before === '' && after === '') return changes;
     const [deleteCount, insertCount] =
-      (isUnderEditLimit && findNextMatch(before, beforeOffset, after, afterOffset)) ||
-      findCommonSuffix(before, beforeOffset, after, afterOffset);
-    changes.push([beforeOffset, deleteCount, after.slice(afterOffset, afterOffset + insertCount)]);
-    beforeOffset += deleteCount;
-    afterOffset += insertCount;
+      (changes.length < MAX_EDITS && findNextMatch(before, after)) ||
+      omitCommonSuffix(before, after);
+    changes.push([original.length - before.length, deleteCount, after.slice(0, insertCount)]);
+    [before, after] = [before.slice(deleteCount), after.slice(insertCount)];
   }
 }
 
-/** Returns the length of the common prefix of the two strings, starting at the given offsets. */
-function measureCommonPrefix(
-  before: string,
-  beforeOffset: number,
-  after: string,
-  afterOffset: number,
-): number {
-  const maxLength = Math.min(before.length - beforeOffset, after.length - afterOffset);
-  const isSame = (offset: number, size: number) =>
-    before.slice(beforeOffset + offset, beforeOffset + offset + size) ===
-    after.slice(afterOffset + offset, afterOffset + offset + size);
-  let matchLength = 0;
-  while (matchLength < maxLength && isSame(matchLength, BLOCK_LENGTH)) matchLength += BLOCK_LENGTH;
-  while (
-    matchLength < maxLength &&
-    before.charCodeAt(beforeOffset + matchLength) === after.charCodeAt(afterOffset + matchLength)
-  )
-    matchLength++;
-  return Math.min(matchLength, maxLength);
+function measureCommonPrefix(a: string, b: string): number {
+  const maxLength = Math.min(a.length, b.length);
+  const isSameBlock = (start: number) =>
+    a.slice(start, start + BLOCK_LENGTH) === b.slice(start, start + BLOCK_LENGTH);
+  let length = 0;
+  while (length < maxLength && isSameBlock(length)) length += BLOCK_LENGTH;
+  while (length < maxLength && a.charCodeAt(length) === b.charCodeAt(length)) length++;
+  return Math.min(length, maxLength);
 }
 
 /**
  * Returns how many characters to delete and insert before the strings match again, or `undefined`
  * if no match is found within the search window.
  */
-function findNextMatch(
-  before: string,
-  beforeOffset: number,
-  after: string,
-  afterOffset: number,
-): [cut: number, added: number] | undefined {
-  const searchText = before.slice(beforeOffset, beforeOffset + SEARCH_WINDOW);
+function findNextMatch(before: string, after: string): [number, number] | undefined {
+  const window = before.slice(0, SEARCH_WINDOW);
   for (
     let skip = 0;
-    skip < SEARCH_WINDOW && afterOffset + skip + ANCHOR_LENGTH <= after.length;
+    skip < SEARCH_WINDOW && skip + ANCHOR_LENGTH <= after.length;
     skip = 2 * skip + 8
   ) {
-    let [deleteCount, insertCount] = [
-      searchText.indexOf(after.slice(afterOffset + skip, afterOffset + skip + ANCHOR_LENGTH)),
-      skip,
-    ];
-    if (deleteCount < 0) continue;
-    while (
-      deleteCount > 0 &&
-      insertCount > 0 &&
-      searchText[deleteCount - 1] === after[afterOffset + insertCount - 1]
-    ) {
-      deleteCount--;
-      insertCount--;
-    }
-    return [deleteCount, insertCount];
+    const index = window.indexOf(after.slice(skip, skip + ANCHOR_LENGTH));
+    if (index >= 0) return omitCommonSuffix(before.slice(0, index), after.slice(0, skip));
   }
   return undefined;
 }
 
-/**
- * Returns how many characters to delete and insert to reach the common suffix of the two strings.
- */
-function findCommonSuffix(
-  before: string,
-  beforeOffset: number,
-  after: string,
-  afterOffset: number,
-): [number, number] {
-  let [deleteCount, insertCount] = [before.length - beforeOffset, after.length - afterOffset];
-  const isSame = () =>
-    before.slice(beforeOffset + deleteCount - BLOCK_LENGTH, beforeOffset + deleteCount) ===
-    after.slice(afterOffset + insertCount - BLOCK_LENGTH, afterOffset + insertCount);
-  while (Math.min(deleteCount, insertCount) >= BLOCK_LENGTH && isSame()) {
-    deleteCount -= BLOCK_LENGTH;
-    insertCount -= BLOCK_LENGTH;
+/** Returns the lengths of two strings without their common suffix. */
+function omitCommonSuffix(before: string, after: string): [number, number] {
+  let [deleted, inserted] = [before.length, after.length];
+  for (const size of [BLOCK_LENGTH, 1]) {
+    const isSame = () =>
+      before.slice(deleted - size, deleted) === after.slice(inserted - size, inserted);
+    while (Math.min(deleted, inserted) >= size && isSame()) {
+      deleted -= size;
+      inserted -= size;
+    }
   }
-  while (
-    deleteCount > 0 &&
-    insertCount > 0 &&
-    before[beforeOffset + deleteCount - 1] === after[afterOffset + insertCount - 1]
-  ) {
-    deleteCount--;
-    insertCount--;
-  }
-  return [deleteCount, insertCount];
+  return [deleted, inserted];
 }
