@@ -5,7 +5,7 @@ import { deserializeActorState, type PersistedActor } from '../state/persisted-a
 import { getActorStatus, getStateTags } from '../state/states.ts';
 import { toDisplayJson, withDisplayLimit } from '../values/display.ts';
 import type { ActorDetails, ActorView } from '../api/follow-actor.ts';
-import type { PersistedActorSnapshot } from '../state/system-actor.ts';
+import { type PersistedActorSnapshot, listDescendants } from '../state/system-actor.ts';
 import { maskUrls } from '../masking/mask-text.ts';
 
 export { toDisplayJson };
@@ -56,8 +56,16 @@ export function toActorDetails(
   actor: Pick<PersistedActor, 'version' | 'beganAt' | 'changedAt' | 'waits' | 'text'>,
 ): ActorDetails {
   const { snapshot, timers } = deserializeActorState(machine, actor.text);
-  const running = [...listRunningInvocations(snapshot)];
-  const children = withDisplayLimit(() => [...listChildMachines(snapshot)]);
+  const descendants = listDescendants(snapshot);
+  const running = descendants.flatMap(([id, { began, status }]) =>
+    began && status === 'active'
+      ? { id, ...toTimestampField('beganAt', began.at), times: began.times }
+      : [],
+  );
+  const machines = descendants.filter(([, { value }]) => value !== undefined);
+  const children = withDisplayLimit(() =>
+    machines.map(([id, child]) => ({ id, ...buildView(child, child.status) })),
+  );
   return {
     version: actor.version,
     ...toActorView(machine, snapshot, actor.waits),
@@ -72,29 +80,6 @@ export function toActorDetails(
     ...(running.length > 0 && { running }),
     ...(children.length > 0 && { children }),
   };
-}
-
-/** Yields an actor's child machines, recursively. */
-function* listChildMachines({
-  children = {},
-}: PersistedActorSnapshot): Generator<ActorView & { id: string }> {
-  for (const [id, { snapshot }] of Object.entries(children)) {
-    if (snapshot.value === undefined) continue;
-    yield { id, ...buildView(snapshot, snapshot.status) };
-    yield* listChildMachines(snapshot);
-  }
-}
-
-/** Yields the running promises, callbacks, and observables of an actor and its descendants. */
-function* listRunningInvocations({
-  children = {},
-}: PersistedActorSnapshot): Generator<NonNullable<ActorDetails['running']>[0]> {
-  for (const [id, { snapshot }] of Object.entries(children)) {
-    const { began, status } = snapshot;
-    if (began && status === 'active')
-      yield { id, ...toTimestampField('beganAt', began.at), times: began.times };
-    yield* listRunningInvocations(snapshot);
-  }
 }
 
 const formatTimestamp = (at: number) => new Date(at).toJSON();

@@ -37,6 +37,7 @@ import {
   getChildActors,
   type SystemActor,
   type PersistedActorSnapshot,
+  listDescendants,
 } from './system-actor.ts';
 
 /*
@@ -240,7 +241,9 @@ export function serializeActorState(
   };
   // A promise may return a class instance, such as a `Response`, as long as the machine doesn't put it in its context.
   // The instance still reaches the arguments of tasks, the journal, and the snapshot of the finished promise.
-  const bestEffort = new Set<unknown>([tasks, journal, ...findFinishedEffects(snapshot)]);
+  const bestEffort = new Set<unknown>([tasks, journal]);
+  for (const [, child] of listDescendants(snapshot))
+    if (child.began && child.status !== 'active') bestEffort.add(child);
   const reduceActor = (part: unknown) => {
     if (!isActor<SystemActor>(part)) return false;
     if (part.isPromise) bestEffort.add(getCurrentSnapshot(part));
@@ -262,16 +265,6 @@ export function serializeActorState(
         : `Cannot persist child actor "${child}" because its logic is not registered, so it could not be restored after a restart. Register it with ` +
           `setup({ actors: { ${(part as { id?: string })?.id ?? 'name'}: … } }).createMachine(…)`;
     throw new TypeError(text, { cause: error });
-  }
-}
-
-/** Yields the snapshots of the promises, callbacks, and observables that have finished but are still children. */
-function* findFinishedEffects(
-  parent: PersistedActorSnapshot | undefined,
-): Generator<PersistedActorSnapshot> {
-  for (const { snapshot } of Object.values(parent?.children ?? {})) {
-    if (snapshot.began && snapshot.status !== 'active') yield snapshot;
-    yield* findFinishedEffects(snapshot);
   }
 }
 

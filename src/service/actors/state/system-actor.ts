@@ -104,3 +104,12 @@ export interface PersistedChild {
   listedAs?: string | null | undefined;
   snapshot: PersistedActorSnapshot;
 }
+
+/** Returns the descendants of a persisted actor, parents first, each with its key in its parent. */
+export const listDescendants = (
+  parent?: PersistedActorSnapshot,
+): [string, PersistedActorSnapshot][] =>
+  Object.entries(parent?.children ?? {}).flatMap(([key, { snapshot }]) => [
+    [key, snapshot],
+    ...listDescendants(snapshot),
+  ]);
