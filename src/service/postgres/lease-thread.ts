@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { Worker } from 'node:worker_threads';
-import type { Client, ClientConfig } from 'pg';
+import type { Client } from 'pg';
 import type { Log } from '../../node/api/log.ts';
 import { getConnectionSettings } from './connection/pool.ts';
 import { buildStatement } from './connection/statement.ts';
@@ -18,20 +18,6 @@ const STALLED_RENEWALS_PER_LEASE = 6;
 
 /** The thread closes its connection after this many renewal intervals without a renewal. */
 const MAX_IDLE_INTERVALS = 10;
-
-/** Everything that the thread needs, including the constants, which it can't import. */
-interface ThreadData {
-  driverPath: string;
-  settings: ClientConfig;
-  statement: string;
-  /** Element 0 is a counter that the main thread increments. */
-  ticks: Int32Array;
-  tickMs: number;
-  blockedAfterMs: number;
-  disconnectAfterMs: number;
-  renewalIntervalMs: number;
-  stallMs: number;
-}
 
 /**
  * Starts a thread that renews this process's leases while the event loop is blocked, for at most
@@ -69,12 +55,13 @@ export function startLeaseThread(
   }
 }
 
+/** Returns everything that the thread needs, including the constants, which it can't import. */
 function createThreadData(
   url: string,
   { schema, processId }: Tables,
   leaseMs: number,
   stallMs: number,
-): ThreadData {
+) {
   const renewalIntervalMs = leaseMs / STALLED_RENEWALS_PER_LEASE;
   const statementTimeoutMs = leaseMs / 2;
   // A lease that another process has taken has another owner, so this can't take it back.
@@ -84,6 +71,7 @@ function createThreadData(
     driverPath: createRequire(import.meta.url ?? `${process.cwd()}/`).resolve('pg'),
     settings: { ...getConnectionSettings(url), query_timeout: leaseMs },
     statement: buildStatement(renew, [processId], statementTimeoutMs),
+    /** Element 0 is a counter that the main thread increments. */
     ticks: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
     tickMs: TICK_MS,
     blockedAfterMs: BLOCKED_AFTER_MS,
@@ -98,6 +86,7 @@ function createThreadData(
  * rules out named inner functions, which an application's bundler can wrap in a helper.
  */
 async function renewDuringStalls(): Promise<void> {
+  type ThreadData = ReturnType<typeof createThreadData>;
   const data: ThreadData = process.getBuiltinModule('node:worker_threads').workerData;
   const timers = process.getBuiltinModule('node:timers/promises');
   const load = process.getBuiltinModule('node:module').createRequire(data.driverPath);
