@@ -1,5 +1,6 @@
 import { appendFile, readFile, rename, writeFile } from 'node:fs/promises';
 import { getTemporaryPath } from '../../../node/storage/files.ts';
+import { TaskQueue } from '../../common/task-queue.ts';
 
 /** Retention limits for the actor history. */
 export interface HistoryLimits {
@@ -38,7 +39,7 @@ export class HistoryShard {
   #bufferedBytes = 0;
   /** The file size in bytes. It is unknown at startup, so the first write triggers a compaction. */
   #length = Infinity;
-  #queueTail: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
 
   /**
    * @param file the file path, or `undefined` to store the lines in memory
@@ -66,12 +67,12 @@ export class HistoryShard {
 
   /** Flushes the write buffer. */
   write(): Promise<void> {
-    return this.#enqueue(() => this.#write());
+    return this.#queue.run(() => this.#write());
   }
 
   /** Returns an actor's lines after its last tombstone, without the ID prefix. */
   readLines(name: string): Promise<string[]> {
-    return this.#enqueue(async () => {
+    return this.#queue.run(async () => {
       await this.#write();
       const start = `${name}\t`;
       const lines = (await this.#storage.read().catch(() => EMPTY_BUFFER)).toString().split('\n');
@@ -84,7 +85,7 @@ export class HistoryShard {
 
   /** Compacts the file by removing lines that exceed the limits or belong to deleted actors. */
   compact(actorExists?: (name: string) => boolean): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#queue.run(async () => {
       const before = await this.#storage.read().catch(() => EMPTY_BUFFER);
       const after = compactHistoryLines(before, this.#limits, actorExists);
       if (after.length < before.length)
@@ -123,12 +124,6 @@ export class HistoryShard {
     }
     this.#length += text.length;
     if (this.#length > this.#limits.bytes) void this.compact();
-  }
-
-  #enqueue<T>(operation: () => Promise<T>): Promise<T> {
-    const result = this.#queueTail.then(operation);
-    this.#queueTail = result;
-    return result;
   }
 }
 
