@@ -103,9 +103,9 @@ export class ActorRequestHandler {
   constructor(settings: ServiceSettings, backend: ActorBackend) {
     this.#settings = settings;
     this.#backend = backend;
-    const { index = 0, route = this.#execute } = backend.shard ?? {};
-    if (index > 0) return; // The first shard registers for the whole machine.
-    this.#unregister.push(settings.registry.add(settings.name, route), logHeapScans(backend.log));
+    const { registry, name } = settings;
+    if (backend.shard?.index) return; // The first shard registers for the whole machine.
+    this.#unregister.push(registry.add(name, this.#execute), logHeapScans(backend.log));
   }
 
   /** Present while this node is the owner. */
@@ -122,7 +122,7 @@ export class ActorRequestHandler {
   setStore(store: ActorStore | undefined): void {
     this.#reader?.stop();
     const owner = {
-      execute: this.#backend.shard?.route ?? this.#execute,
+      execute: this.#execute,
       getDispatcher: () => this.#session?.dispatcher,
     };
     this.#reader = store && new ActorReader(this.#settings, store, owner, this.#backend.log);
@@ -137,22 +137,11 @@ export class ActorRequestHandler {
   startActors(store: ActorStore, token: number, keep: AtomicWrite): OwnerSession {
     const { log, directory, shard, isShuttingDown } = this.#backend;
     const { name, registry, addresses } = this.#settings;
-    const sendToService = (machine: string, body: Body) =>
-      machine === name
-        ? (shard?.route ?? this.#execute)(body)
-        : registry.ask(machine, addresses, body);
-    const environment = {
-      store,
-      token,
-      keep,
-      log,
-      directory,
-      sendToService,
-      isShuttingDown,
-      sharedLimits: shard?.limits,
-      definitions: shard?.definitions,
-    };
-    this.#session = new OwnerSession(this.#settings, environment);
+    const ask = (machine: string, body: Body) =>
+      machine === name ? this.#execute(body) : registry.ask(machine, addresses, body);
+    const { limits: sharedLimits, definitions } = shard ?? {};
+    const options = { keep, log, directory, isShuttingDown, sharedLimits, definitions };
+    this.#session = new OwnerSession({ ...this.#settings, ...options }, store, token, ask);
     return this.#session;
   }
 
@@ -227,8 +216,9 @@ export class ActorRequestHandler {
     void this.#settings.registry.close();
   }
 
-  /** Executes a command that comes from this process. */
-  readonly #execute = (body: Body) => this.#route('', body as ActorRequestBody);
+  /** Executes a command that comes from this process, for an actor of any shard. */
+  readonly #execute = (body: Body) =>
+    this.#backend.shard?.route(body) ?? this.#route('', body as ActorRequestBody);
 
   /** A client retries a slow request under the same message ID. The retry shares the result. */
   #routeOnce(source: string, request: ActorRequestBody): Promise<object> {
@@ -284,7 +274,8 @@ export class ActorRequestHandler {
    * that request can be repeated after a timeout.
    */
   #findLiveOwner(): Promise<object> {
-    return this.#execute({ type: 'undelivered', machine: this.#settings.name, delivery: 'none' });
+    const request = { type: 'undelivered', machine: this.#settings.name, delivery: 'none' };
+    return this.#route('', request as ActorRequestBody);
   }
 
   /** @param attemptIds The message IDs of the command's attempts. This method adds one. */

@@ -1,4 +1,3 @@
-import type { Body } from '../../../node/wire/message.ts';
 import type { ActorStore, ReaderSettings } from './actor-reader.ts';
 import type { OwnerRequest } from '../requests/actor-requests.ts';
 import { ActorHost } from '../host/actor-host.ts';
@@ -13,6 +12,7 @@ import type { ServiceRegistry } from '../messaging/service-registry.ts';
 import { listUndelivered } from '../messaging/undelivered.ts';
 import type { OutboxUpdate } from '../store/deliveries.ts';
 import { maskUrls } from '../masking/mask-text.ts';
+import type { SenderEnvironment } from '../messaging/delivery-sender.ts';
 
 /** How long `commitExit` waits. After that, the next owner recovers as it does after a crash. */
 const EXIT_TIMEOUT_MS = 3000;
@@ -39,14 +39,11 @@ export interface ServiceSettings
   addresses: ReadonlyMap<string, ServiceAddress>;
 }
 
-interface SessionEnvironment extends Pick<
-  HostOptions,
-  'keep' | 'log' | 'directory' | 'sharedLimits' | 'definitions' | 'isShuttingDown'
-> {
-  store: ActorStore;
-  token: number;
-  sendToService(machine: string, body: Body): Promise<object>;
-}
+type SessionSettings = ServiceSettings &
+  Pick<
+    HostOptions,
+    'keep' | 'log' | 'directory' | 'sharedLimits' | 'definitions' | 'isShuttingDown'
+  >;
 
 /** The actor host and the outbox dispatcher, which run only while this node is the owner. */
 export class OwnerSession {
@@ -54,43 +51,41 @@ export class OwnerSession {
   readonly token: number;
   readonly host: ActorHost;
   readonly dispatcher: OutboxDispatcher;
-  readonly #machine: ServiceSettings['machine'];
-  readonly #environment: SessionEnvironment;
+  readonly #settings: SessionSettings;
+  readonly #store: ActorStore;
   readonly #overdueCheck: NodeJS.Timeout | undefined;
   #exitCommitted: Promise<unknown> | undefined;
 
-  constructor(settings: ServiceSettings, environment: SessionEnvironment) {
-    const { store, token, keep, log, directory, sharedLimits, definitions, sendToService } =
-      environment;
+  constructor(
+    settings: SessionSettings,
+    store: ActorStore,
+    token: number,
+    ask: SenderEnvironment['ask'],
+  ) {
+    const { keep, log } = settings;
     this.token = token;
-    this.#machine = settings.machine;
-    this.#environment = environment;
+    this.#settings = settings;
+    this.#store = store;
     let delayStart = -Infinity;
     this.host = new ActorHost({
       ...settings,
-      directory,
       source: store.source,
       gracefulExits: store.gracefulExits,
-      isShuttingDown: environment.isShuttingDown,
-      sharedLimits,
-      definitions,
       state: () => store.state as HostedActorsState,
       isFull: () => store.isFull,
       version: () => store.version,
-      keep,
       clock: { setTimeout, clearTimeout },
       now: () => store.now(),
       // The lag can shrink, but timers with equal delays must stay in order.
       getDelayStart: () =>
         (delayStart = Math.max(delayStart, store.now() + (store.getMaxLagMs?.() ?? 0))),
-      log,
     });
     if (store.getMaxLagMs)
       this.#overdueCheck = setInterval(() => this.host.wakeOverdue(), OVERDUE_CHECK_MS).unref();
     const writer = createActorWriter(keep);
     this.dispatcher = new OutboxDispatcher({
       machine: settings.name,
-      ask: sendToService,
+      ask,
       settle: async (id, delivery, problem) => {
         if (problem === undefined) {
           await writer.recordDeliveries({ settled: [{ id, key: delivery.key }] });
@@ -113,7 +108,7 @@ export class OwnerSession {
   serve(request: OwnerRequest): Promise<object> {
     if (request.type !== 'undelivered') return this.host.serve(request);
     const { limit = 100 } = request;
-    return readOutbox(this.#machine, this.#environment.store, request).then((state) => ({
+    return readOutbox(this.#settings.machine, this.#store, request).then((state) => ({
       events: listUndelivered(state, request, limit, this.dispatcher),
       ...(state.hasOrphans && { hasOrphans: true }),
     }));
@@ -121,14 +116,14 @@ export class OwnerSession {
 
   /** Updates the dispatcher's queues after a commit. */
   updateOutbox(changes: readonly PersistedChange[], settled?: readonly OutboxUpdate[]): void {
-    const { store, log } = this.#environment;
+    const { state } = this.#store;
     for (const { id, sent = [] } of changes) {
       for (const delivery of sent) {
         this.dispatcher.add(id, delivery);
-        if (delivery.problem !== undefined) log(delivery.problem, 'error');
+        if (delivery.problem !== undefined) this.#settings.log(delivery.problem, 'error');
       }
     }
-    if (settled && store.state) this.dispatcher.applySettled(settled, store.state.sent);
+    if (settled && state) this.dispatcher.applySettled(settled, state.sent);
   }
 
   /** Starts no more deliveries, and waits briefly for the steps and deliveries in progress. */
