@@ -14,6 +14,7 @@ import {
   parseKeyDigest,
   parseStoredKey,
 } from '../store/idempotency-keys.ts';
+import { memoize } from '../../common/memoize.ts';
 
 /** How long an earlier attempt of a request is assumed to remain in flight. */
 const MAX_IN_FLIGHT_MS = 60_000;
@@ -69,13 +70,8 @@ export const markAsUnhandled = (
 export const markAsIncidental = (digest: string): string =>
   encodeUnhandledDigest(digest, NEVER_EXPIRES);
 
-const keyCounts = new WeakMap<object, number>();
-
 /** Looking up a new string as a property makes V8 intern it, which is slow, so skip empty objects. */
-function hasKeys(immutable: object): boolean {
-  if (!keyCounts.has(immutable)) keyCounts.set(immutable, Object.keys(immutable).length);
-  return keyCounts.get(immutable) !== 0;
-}
+const hasKeys = memoize((immutable: object) => Object.keys(immutable).length > 0);
 
 function findRecord(key: string, state: HostedActorsState): KeyDigest | undefined {
   for (const name of GENERATIONS) {

@@ -97,31 +97,19 @@ export class CommittedState {
   /** Returns one function for each current subscriber that must receive a notice, in XState's order. */
   address(actor: CommittedActor, notice: Notice): (() => void)[] {
     if (!actor.subscribers?.size) return [];
-    const subscribers = [...actor.subscribers];
-    if (notice.kind === 'emit') {
-      return [notice.value.type, '*'].flatMap((eventType) =>
-        subscribers
-          .filter(([{ type }]) => type === eventType)
-          .map(
-            ([subscriber, notify]) =>
-              () =>
-                notify(() => subscriber.handle?.(lend(notice.value))),
-          ),
-      );
-    }
-    if (notice.kind !== 'next') {
+    const all = [...actor.subscribers];
+    const withType = (wanted: string) => all.filter(([{ type }]) => type === wanted);
+    const receivers = notice.kind === 'emit' ? [notice.value.type, '*'].flatMap(withType) : all;
+    if (notice.kind === 'error' || notice.kind === 'complete') {
       actor.subscribers.clear();
-      this.#countSubscribers(-subscribers.length);
+      this.#countSubscribers(-all.length);
     }
-    const call = (subscriber: Subscriber) =>
-      notice.kind === 'complete'
-        ? subscriber.complete?.()
-        : subscriber[notice.kind]?.(lend(notice.getValue()));
-    return subscribers.map(
-      ([subscriber, notify]) =>
-        () =>
-          notify(() => call(subscriber)),
-    );
+    const call = (subscriber: Subscriber) => {
+      if (notice.kind === 'complete') subscriber.complete?.();
+      else if (notice.kind === 'emit') subscriber.handle?.(lend(notice.value));
+      else subscriber[notice.kind]?.(lend(notice.getValue()));
+    };
+    return receivers.map(([subscriber, notify]) => notify.bind(undefined, () => call(subscriber)));
   }
 
   #countSubscribers(change: number): void {
