@@ -142,31 +142,20 @@ export interface MachineModule {
   redact?: string[];
 }
 
-// A module may export an unrelated function named `createOn` or `redact`, which must be ignored.
-const ignoreFunction = <T>(value: T) => (typeof value === 'function' ? undefined : value);
-
-/** Returns a module's `createOn` export. */
-export function getCreateOn(module: MachineModule = {}): MachineModule['createOn'] {
-  return ignoreFunction(module.createOn);
-}
-
-/** Returns a module's `redact` export. */
-export function getRedactedNames(module: MachineModule = {}): string[] | undefined {
-  return ignoreFunction(module.redact);
-}
-
 /** Describes the first export whose type the service can't use. */
 export function findExportProblem(module: MachineModule): string | undefined {
-  const { limits = {}, renamed, migrate } = module;
+  const { limits = {}, renamed, migrate, createOn, redact } = module;
   const isRecord = (part: unknown) => typeof part === 'object' && part && !(part instanceof Map);
   if (!isRecord(limits) || !Object.values(limits).every(isRecord))
     return 'Invalid limits export. Use an object, such as { charge: { concurrency: 20 } }.';
   if (renamed instanceof Map)
     return "Invalid renamed export. Use an object, such as { packing: 'picking' }.";
-  const names: unknown = getRedactedNames(module) ?? [];
+  const names: unknown = redact ?? [];
   if (!Array.isArray(names) || names.some((name) => typeof name !== 'string'))
     return "Invalid redact export. Use an array of property names, such as ['card'].";
   if (typeof migrate === 'function')
     return "Invalid migrate export. With a single function, a rollback can mix data formats. Export synchronous steps, such as { 2: convert }, where 2 is the machine's version.";
+  if (!['PUT', 'event'].includes(createOn ?? 'event'))
+    return `Invalid createOn export "${String(createOn)}". Use 'PUT' or 'event'.`;
   return undefined;
 }

@@ -12,7 +12,6 @@ import { serializeMachineVersion } from '../migration/versions/versions.ts';
 import { getDefinitionDigest } from '../migration/outline/definition-digest.ts';
 import { getDeliveryMetrics } from '../queries/traffic.ts';
 import { PromiseMetrics } from '../host/environment/promise-metrics.ts';
-import { getRedactedNames } from '../api/machine-module.ts';
 import { createHistoryEncoder } from '../history/history-entry.ts';
 import { needsEagerMigration } from '../migration/migrate.ts';
 import { toDisplayJson } from '../values/display.ts';
@@ -67,7 +66,7 @@ export function createActorStorage(
       return new ActorRequestHandler(settings, backend);
     },
     /** Serializes a history entry, with hidden fields redacted. */
-    encodeHistoryEntry: createHistoryEncoder(machine, getRedactedNames(module)),
+    encodeHistoryEntry: createHistoryEncoder(machine, module.redact),
     /** Returns an actor's context as the HTTP API shows it. */
     describeContext: ({ text }: PersistedActor) =>
       toDisplayJson(deserializeActorState(machine, text).snapshot.context),

@@ -2,7 +2,7 @@ import { isDeepStrictEqual, types } from 'node:util';
 import { uneval } from 'devalue';
 import { type AnyActorLogic, type AnyStateMachine } from 'xstate';
 import { isInternalEvent } from '../../../node/statechart/events.ts';
-import { getRedactedNames, type MachineModule } from '../api/machine-module.ts';
+import type { MachineModule } from '../api/machine-module.ts';
 import { toDisplayJson } from './actor-view.ts';
 import { deserializeActorState, type Timer } from '../state/persisted-actor.ts';
 import { ActorSystem } from '../system/actor-system.ts';
@@ -50,7 +50,7 @@ export function historyToTest(
     const events = parseHistoryEvents(machine, record);
     return { ...record, time: record.actor.changedAt ?? 0, events, snapshot, timers };
   });
-  const applyMasks = createMaskApplier(machine, records, getRedactedNames(module) ?? []);
+  const applyMasks = createMaskApplier(machine, records, module?.redact ?? []);
   const statements = addWaits(entries, [
     ...generateEntrySteps(machine, id, entries, applyMasks),
     generateAssertions(id, entries.at(-1), applyMasks),

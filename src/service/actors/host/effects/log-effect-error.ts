@@ -2,7 +2,6 @@ import { runWithErrorBoundary } from '../../../../node/runtime/error-boundary.ts
 import { createLog } from '../../../../node/runtime/log.ts';
 import { getErrorMessage } from '../../masking/describe-error.ts';
 import { maskText } from '../../masking/mask-text.ts';
-import { getRedactedNames } from '../../api/machine-module.ts';
 import type { HostEnvironment } from '../environment/host-environment.ts';
 import { logRateLimited } from '../environment/rate-limited-log.ts';
 
@@ -21,7 +20,7 @@ export function logEffectError(
 ): void {
   const logToStderr = (cause: unknown) => {
     const message = `${id}: ${text}\nThe log function failed: ${getErrorMessage(cause)}`;
-    createLog(process.stderr)(maskText(message, getRedactedNames(environment.module)));
+    createLog(process.stderr)(maskText(message, environment.module?.redact));
   };
   void runWithErrorBoundary({ take: logToStderr }, () => {
     if (rateLimitKey === undefined) environment.logActor(id, text, 'error');

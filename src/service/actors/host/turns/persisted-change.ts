@@ -11,7 +11,6 @@ import { keepsRestarts } from '../crash-loops/restart-records.ts';
 import type { HostEnvironment } from '../environment/host-environment.ts';
 import { copyData } from '../../values/copy-data.ts';
 import { getNextVersion, type PersistedChange } from '../../state/stored-state.ts';
-import { getRedactedNames } from '../../api/machine-module.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 
@@ -43,7 +42,7 @@ export function buildPersistedChange(
   const inline = describeInlineCode(machine, system.configPaths);
   if (inline.length > 0) actor.inline = inline;
   if (before?.restarts && keepsRestarts(before, actor, timestamp)) actor.restarts = before.restarts;
-  const redactedNames = getRedactedNames(module);
+  const redactedNames = module?.redact;
   actor.text = maskRecordedErrors(actor.text, redactedNames);
   if (actor.status === 'error') actor.before = before?.before ?? before;
   // To a test's final audit, a deleted actor would look lost.

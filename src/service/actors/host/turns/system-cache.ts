@@ -1,6 +1,5 @@
 import type { AnyActorRef, AnyMachineSnapshot } from 'xstate';
 import { describeError, getErrorMessage, getStackFrames } from '../../masking/describe-error.ts';
-import { getRedactedNames } from '../../api/machine-module.ts';
 import { isRpcError } from '../../../../node/api/rpc-error.ts';
 import type { ActorCommand } from '../../requests/actor-requests.ts';
 import { assertWithinStateLimit, createNotOwnerError } from '../../requests/errors.ts';
@@ -168,7 +167,7 @@ export class SystemCache {
       },
       logEffectError: (text, rateLimitKey) => logEffectError(environment, id, text, rateLimitKey),
       log: (text, level) => logActor(id, text, level),
-      redactedNames: getRedactedNames(environment.module),
+      redactedNames: environment.module?.redact,
     };
   }
 
