@@ -1,7 +1,10 @@
 import { type AnyStateMachine, pathToStateValue, type StateValue } from 'xstate';
 import { splitStateName } from '../../../node/statechart/paths.ts';
+import { memoize } from '../../common/memoize.ts';
 
-const tagsByMachine = new WeakMap<AnyStateMachine, Map<string, readonly string[] | undefined>>();
+const getTagCache = memoize<AnyStateMachine, Map<string, readonly string[] | undefined>>(
+  () => new Map(),
+);
 
 /** Returns the tags of a state value, or `undefined` if the machine has no such state. */
 export function resolveStateTags(
@@ -20,14 +23,10 @@ export function getStateTags(
   machine: AnyStateMachine,
   value: StateValue,
 ): readonly string[] | undefined {
-  const tagsByState =
-    tagsByMachine.get(machine) ?? new Map<string, readonly string[] | undefined>();
-  tagsByMachine.set(machine, tagsByState);
+  const tagsByState = getTagCache(machine);
   const name = stringifyStateValue(value);
-  if (tagsByState.has(name)) return tagsByState.get(name);
-  const tags = resolveStateTags(machine, value);
-  tagsByState.set(name, tags);
-  return tags;
+  if (!tagsByState.has(name)) tagsByState.set(name, resolveStateTags(machine, value));
+  return tagsByState.get(name);
 }
 
 /**
