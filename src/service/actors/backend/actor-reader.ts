@@ -9,7 +9,7 @@ import type { HistoryLimits } from '../history/history-shard.ts';
 import type { HistoryRecord } from '../history/history-store.ts';
 import { historyToTest } from '../queries/to-test.ts';
 import type { ActorSource, GracefulExits } from '../host/environment/host-environment.ts';
-import type { HostedActorsState, PersistedChange } from '../state/stored-state.ts';
+import type { HostedActorsState } from '../state/stored-state.ts';
 import type { MachineModule } from '../api/machine-module.ts';
 import { omitOrphans, readOutbox } from '../messaging/orphans.ts';
 import type { OutboxDispatcher } from '../messaging/outbox-dispatcher.ts';
@@ -92,16 +92,6 @@ export class ActorReader {
     this.#owner = owner;
     this.#log = log;
     this.changeFeed = new ChangeFeed(settings.machine, (id) => store.state?.actors.get(id));
-  }
-
-  /** Reports committed changes to watchers. */
-  publish(changes: readonly PersistedChange[]): void {
-    for (const { id, actor, emitted } of changes) this.changeFeed.add(id, actor, emitted);
-  }
-
-  /** Makes current and future long polls return immediately. */
-  stop(): void {
-    this.changeFeed.stop();
   }
 
   handle(request: ActorRequestBody): Promise<object> {

@@ -120,7 +120,7 @@ export class ActorRequestHandler {
 
   /** Sets the store that serves reads. Without one, reads are forwarded to the owner. */
   setStore(store: ActorStore | undefined): void {
-    this.#reader?.stop();
+    this.changeFeed?.stop();
     const owner = {
       execute: this.#execute,
       getDispatcher: () => this.#session?.dispatcher,
@@ -154,7 +154,7 @@ export class ActorRequestHandler {
   /** Reports a committed write to watchers and to the outbox dispatcher. */
   publish(changes: readonly PersistedChange[], { settled }: DeliveryUpdates): void {
     this.#session?.updateOutbox(changes, settled);
-    this.#reader?.publish(changes);
+    for (const { id, actor, emitted } of changes) this.changeFeed?.add(id, actor, emitted);
   }
 
   /** Serves a request that conforms to `actorProtocol`. The response can be an error. */
@@ -199,7 +199,7 @@ export class ActorRequestHandler {
 
   /** Ends long polls, waits briefly for the work in progress, and stops the actors gracefully. */
   async release(): Promise<void> {
-    this.#reader?.stop();
+    this.changeFeed?.stop();
     await Promise.all([
       waitBriefly(() => this.#activeRequestCount === 0),
       this.#session?.finishSteps(),
@@ -212,7 +212,7 @@ export class ActorRequestHandler {
     this.#hasStopped = true;
     for (const unregister of this.#unregister) unregister();
     this.stopActors();
-    this.#reader?.stop();
+    this.changeFeed?.stop();
     void this.#settings.registry.close();
   }
 

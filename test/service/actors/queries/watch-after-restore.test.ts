@@ -25,7 +25,7 @@ function createReader(local: PersistedActor, committed: PersistedActor) {
   const settings = { name: 'notes', machine: notes, module: {}, history: { events: 0, bytes: 0 } };
   const owner = { execute: async () => ({}), getDispatcher: () => undefined };
   const reader = new ActorReader(settings, store, owner, () => {});
-  reader.stop(); // Long polls return immediately.
+  reader.changeFeed.stop(); // Long polls return immediately.
   return reader;
 }
 

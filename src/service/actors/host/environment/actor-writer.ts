@@ -21,20 +21,12 @@ export type AtomicWrite = (
   deliveries?: DeliveryUpdates,
 ) => Promise<unknown>;
 
-/** The results of one step of an actor. */
-interface StepWrite {
-  /** Absent if the actor didn't change. */
-  change?: PersistedChange | undefined;
-  /** The idempotency record of a retry that had no effect. */
-  unhandled?: IdempotencyRecord | undefined;
-  deliveries?: DeliveryUpdates | undefined;
-}
-
 /** The writes of an `ActorHost`. Each one is atomic, and rejects if ownership was lost. */
 export interface ActorWriter {
   /** Writes nothing. A response that is based on cached state must wait for it. */
   confirmOwnership(): Promise<unknown>;
-  commitStep(step: StepWrite): Promise<unknown>;
+  /** Has no `change` if the actor didn't change. `unhandled` is the record of a retry that had no effect. */
+  commitStep: AtomicWrite;
   /** Stores an actor's record without running the actor. */
   replaceActor(id: string, actor: PersistedActor): Promise<unknown>;
   deleteActor(id: string, record?: IdempotencyRecord): Promise<unknown>;
@@ -57,7 +49,7 @@ export function createActorWriter(keep: AtomicWrite): ActorWriter {
     keep(change, unhandled, deliveries).catch(rethrowWithOutcome);
   return {
     confirmOwnership: () => write(),
-    commitStep: ({ change, unhandled, deliveries }) => write(change, unhandled, deliveries),
+    commitStep: write,
     replaceActor: (id, actor) => write({ id, actor }),
     deleteActor: (id, record) => write({ id, ...record }),
     recordDeliveries: (updates) => write(undefined, undefined, updates),

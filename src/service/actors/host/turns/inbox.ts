@@ -93,22 +93,15 @@ export class InboxRouter {
     if (effectEvent.event.type.startsWith('xstate.promise.')) this.#open.delete(id);
     const latest = this.#latest.get(sender);
     if (this.#open.has(id) && latest?.senders.has(sender)) return latest.addEvent(effectEvent);
-    this.#add(id, (inbox) => {
+    this.add(id, (inbox) => {
       this.#latest.set(sender, inbox);
       inbox.senders.add(sender);
       inbox.addEvent(effectEvent);
     });
   }
 
-  addCompletedTask(id: string, task: string): void {
-    this.#add(id, (inbox) => inbox.addCompletedTask(task));
-  }
-
-  addFailedTask(id: string, task: string, to: string, error: unknown): void {
-    this.#add(id, (inbox) => inbox.addFailedTask(task, to, error));
-  }
-
-  #add(id: string, add: (inbox: Inbox) => void): void {
+  /** Passes the inbox that takes an actor's reports at the moment to `add`. */
+  add(id: string, add: (inbox: Inbox) => void): void {
     const open = this.#open.get(id);
     if (open) return add(open);
     const inbox = new Inbox();

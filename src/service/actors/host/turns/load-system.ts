@@ -44,10 +44,8 @@ export function restoreSystem(
   host: ActorSystemHost,
   { name, machine, module, state, now, logActor }: HostEnvironment,
   stored: PersistedActor,
-  {
-    isRetried = false,
-    timerContexts,
-  }: { isRetried?: boolean; timerContexts?: TimerContexts | undefined },
+  isRetried: boolean,
+  timerContexts?: TimerContexts,
 ): ActorSystem {
   const onDiscard = (description: string) =>
     logRateLimited({ logActor, now }, host.id, `Discarding ${description}`, 'warning');

@@ -33,6 +33,7 @@ import { logRateLimited } from '../environment/rate-limited-log.ts';
 import type { WakeupScheduler } from './wakeup-scheduler.ts';
 import { getOwn } from '../../../../node/wire/get-own.ts';
 import { createSystem, restoreSystem } from './load-system.ts';
+import type { ActorLocks } from './actor-locks.ts';
 
 /** Maximum number of actor systems in memory. */
 const MAX_CACHED_ACTORS = 4000;
@@ -66,6 +67,14 @@ export interface StepOptions {
   deliveryUpdates?: DeliveryUpdates | undefined;
 }
 
+/** What the parts that run an actor's turns share, besides the host's settings. */
+export interface TurnEnvironment extends HostEnvironment {
+  locks: ActorLocks;
+  wakeups: WakeupScheduler;
+  inboxes: InboxRouter;
+  runInContext: ContextRunner;
+}
+
 /**
  * Holds the actor systems that are in memory, and their running side effects. A step takes a system
  * with `load` and returns it with `commit`, so a step that fails leaves no trace.
@@ -74,10 +83,7 @@ export class SystemCache {
   /** The running actions, promises, callbacks, and observables of all actors. */
   readonly invocations: ActorSystemHost['invocations'] = new Map();
   hasStopped = false;
-  readonly #environment: HostEnvironment;
-  readonly #wakeups: WakeupScheduler;
-  readonly #inboxes: InboxRouter;
-  readonly #runInContext: ContextRunner;
+  readonly #environment: TurnEnvironment;
   readonly #effectRunner: EffectRunner;
   readonly #committedStates = new CommittedStateRegistry();
   readonly #sequencer: DeliverySequencer;
@@ -86,16 +92,8 @@ export class SystemCache {
   /** Set while `#interrupt` runs a side effect's cleanup. */
   #isInterrupting = false;
 
-  constructor(
-    environment: HostEnvironment,
-    wakeups: WakeupScheduler,
-    inboxes: InboxRouter,
-    runInContext: ContextRunner,
-  ) {
+  constructor(environment: TurnEnvironment) {
     this.#environment = environment;
-    this.#wakeups = wakeups;
-    this.#inboxes = inboxes;
-    this.#runInContext = runInContext;
     this.#effectRunner = new EffectRunner(environment);
     this.#sequencer = new DeliverySequencer(environment.definitions?.own);
   }
@@ -103,7 +101,7 @@ export class SystemCache {
   stop(): void {
     this.hasStopped = true;
     this.#effectRunner.stop();
-    this.#runInContext(undefined, () => {
+    this.#environment.runInContext(undefined, () => {
       for (const invocation of this.invocations.values()) invocation({ type: 'xstate.stop' });
     });
   }
@@ -124,11 +122,10 @@ export class SystemCache {
     const host = this.#createSystemHost(id);
     if (!stored)
       return createSystem(host, environment, command?.type === 'start' ? command : undefined);
-    if (isRetried) return restoreSystem(host, environment, stored, { isRetried });
+    if (isRetried) return restoreSystem(host, environment, stored, isRetried);
     // The effects that a restore starts don't belong to the request that happens to need the actor.
-    const timerContexts = this.#wakeups.getContexts(id);
-    return this.#runInContext(undefined, () =>
-      restoreSystem(host, environment, stored, { timerContexts }),
+    return environment.runInContext(undefined, () =>
+      restoreSystem(host, environment, stored, isRetried, environment.wakeups.getContexts(id)),
     );
   }
 
@@ -138,7 +135,7 @@ export class SystemCache {
    */
   #createSystemHost(id: string): ActorSystemHost {
     const environment = this.#environment;
-    const { name, machine, logActor, getDelayStart, isShuttingDown } = environment;
+    const { name, machine, logActor, getDelayStart, isShuttingDown, inboxes } = environment;
     return {
       id,
       name,
@@ -146,7 +143,7 @@ export class SystemCache {
       invocations: this.invocations,
       effectRunner: this.#effectRunner,
       committedStates: this.#committedStates,
-      runInContext: this.#runInContext,
+      runInContext: environment.runInContext,
       getDelayStart,
       send: (effectEvent) => {
         const { to, from = '', event } = effectEvent;
@@ -154,15 +151,16 @@ export class SystemCache {
         if (FAILURE_EVENTS.has(event.type) && isShuttingDown?.()) return this.#interrupt(to);
         const result = getOwn(PROMISE_RESULTS, event.type);
         if (result) this.#effectRunner.end(to, result);
-        if (!this.hasStopped) this.#inboxes.addEvent(id, effectEvent, this.invocations.get(from));
+        if (!this.hasStopped) inboxes.addEvent(id, effectEvent, this.invocations.get(from));
       },
       completeTask: (task, hasFailed) => {
         if (hasFailed && isShuttingDown?.()) return;
-        this.#inboxes.addCompletedTask(id, task);
+        inboxes.add(id, (inbox) => inbox.addCompletedTask(task));
       },
       escalateError: ({ id: task, args }, error) => {
         if (isShuttingDown?.()) return false;
-        this.#inboxes.addFailedTask(id, task, (args.self as AnyActorRef).sessionId, error);
+        const { sessionId } = args.self as AnyActorRef;
+        inboxes.add(id, (inbox) => inbox.addFailedTask(task, sessionId, error));
         return true;
       },
       logEffectError: (text, rateLimitKey) => logEffectError(environment, id, text, rateLimitKey),
@@ -274,18 +272,14 @@ export class SystemCache {
       if (change.asked && command?.type === 'send' && system.hasOnlyIncidentalEffects)
         change.asked = markAsIncidental(change.asked);
       try {
-        await writer.commitStep({
-          change,
-          unhandled,
-          deliveries: wasApplied ? deliveryUpdates : undefined,
-        });
+        await writer.commitStep(change, unhandled, wasApplied ? deliveryUpdates : undefined);
       } catch (error) {
         const mayBeStored = isRpcError(error) && !error.isDefinite;
         if (change.sent && !mayBeStored) this.#sequencer.release(change.sent);
         throw error;
       }
     } else {
-      await writer.commitStep({ unhandled });
+      await writer.commitStep(undefined, unhandled);
     }
 
     if (hasFailed) {
@@ -313,11 +307,11 @@ export class SystemCache {
 
   /** Schedules the actor's next wakeup, caches the actor, and starts its side effects. */
   #afterCommit(id: string, inbox: Inbox, system: ActorSystem, storedActor: PersistedActor): void {
-    const { now, logActor } = this.#environment;
+    const { now, logActor, wakeups, inboxes, runInContext } = this.#environment;
     const effects = system.afterCommit(now());
     const { dueAt } = system;
     const contexts = dueAt === undefined ? undefined : system.timerContexts;
-    this.#wakeups.set(id, getDeletionTime(storedActor) ?? dueAt, contexts);
+    wakeups.set(id, getDeletionTime(storedActor) ?? dueAt, contexts);
     // If serialization lost information, don't cache. The next event then sees the stored form, as
     // it would after a restart.
     if (!system.isLossy) this.#cache.set(id, system);
@@ -327,7 +321,7 @@ export class SystemCache {
     const runEffects = () => {
       for (const { run, context } of effects) {
         try {
-          this.#runInContext(context, run);
+          runInContext(context, run);
         } catch (error) {
           logActor(
             id,
@@ -337,7 +331,7 @@ export class SystemCache {
         }
       }
     };
-    this.#inboxes.collect(id, inbox, () => this.#effectRunner.holdPermits(runEffects));
+    inboxes.collect(id, inbox, () => this.#effectRunner.holdPermits(runEffects));
   }
 }
 
