@@ -48,8 +48,8 @@ export function buildPersistedChange(
   // To a test's final audit, a deleted actor would look lost.
   else if (actor.status !== 'active' && !system.hasJournal)
     actor.goesAt = before?.goesAt ?? timestamp + retentionMs;
-  const [happened, emitted] = [system.historyEvents.splice(0), system.emitted.splice(0)];
-  const taken = encodeTransitions(system.transitions.splice(0));
+  const [happened, emitted] = [system.historyEvents.splice(0), system.output.emitted.splice(0)];
+  const taken = encodeTransitions(system.output.transitions.splice(0));
   const shown = emitted.length > 0 ? toDisplayJson(emitted) : undefined;
   const maskedEmitted = shown && maskEmitted(emitted, shown, happened, redactedNames);
   return {

@@ -262,11 +262,11 @@ export class SystemCache {
     if (system.hasChanged) {
       const change = buildPersistedChange(id, system, before, this.#environment);
       if (command && isFull?.())
-        assertWithinStateLimit(id, before, change.actor, measureSent(system.sent));
+        assertWithinStateLimit(id, before, change.actor, measureSent(system.output.sent));
       actor = change.actor;
       // Discard the outgoing events of a failed step. A retry resumes from the previous state and
       // sends them again.
-      const sent = system.sent.splice(0);
+      const sent = system.output.sent.splice(0);
       if (sent.length > 0 && !hasFailed) change.sent = this.#createDeliveries(id, sent, command);
       if (wasApplied) Object.assign(change, receipt);
       if (change.asked && command?.type === 'send' && system.hasOnlyIncidentalEffects)
@@ -294,7 +294,7 @@ export class SystemCache {
   /** Converts a step's outgoing events to outbox entries, and remembers the async context of each. */
   #createDeliveries(
     id: string,
-    sent: ActorSystem['sent'],
+    sent: ActorSystem['output']['sent'],
     cause: HostCommand | undefined,
   ): Delivery[] {
     const { name, now, version } = this.#environment;
@@ -339,7 +339,7 @@ export class SystemCache {
  * Returns how many characters of outgoing events count toward the state limit. The sender's ID,
  * which each outbox entry repeats, doesn't count, so that a long ID can't keep an actor from finishing.
  */
-function measureSent(sent: ActorSystem['sent']): number {
+function measureSent(sent: ActorSystem['output']['sent']): number {
   let length = 0;
   for (const outgoing of sent) {
     const { event, to } = outgoing.event;
