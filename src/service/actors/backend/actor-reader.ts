@@ -1,4 +1,4 @@
-import type { AnyStateMachine, StateValue } from 'xstate';
+import type { StateValue } from 'xstate';
 import type { Log } from '../../../node/api/log.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import type { Body } from '../../../node/wire/message.ts';
@@ -8,9 +8,12 @@ import { describeHistory, maskHistoryRecord } from '../queries/describe-history.
 import type { HistoryLimits } from '../history/history-shard.ts';
 import type { HistoryRecord } from '../history/history-store.ts';
 import { historyToTest } from '../queries/to-test.ts';
-import type { ActorSource, GracefulExits } from '../host/environment/host-environment.ts';
+import type {
+  ActorSource,
+  GracefulExits,
+  HostOptions,
+} from '../host/environment/host-environment.ts';
 import type { HostedActorsState } from '../state/stored-state.ts';
-import type { MachineModule } from '../api/machine-module.ts';
 import { omitOrphans, readOutbox } from '../messaging/orphans.ts';
 import type { OutboxDispatcher } from '../messaging/outbox-dispatcher.ts';
 import { listTrafficCounts } from '../queries/traffic.ts';
@@ -62,12 +65,7 @@ export interface ActorStore {
   readHistory(id: string, limit: number): Promise<HistoryRecord[]>;
 }
 
-export interface ReaderSettings {
-  /** The machine name used in URLs and actor references. */
-  name: string;
-  machine: AnyStateMachine;
-  /** The named exports of the machine module. */
-  module: MachineModule;
+export interface ReaderSettings extends Required<Pick<HostOptions, 'name' | 'machine' | 'module'>> {
   history: HistoryLimits;
 }
 
