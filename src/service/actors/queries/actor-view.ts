@@ -8,8 +8,6 @@ import type { ActorDetails, ActorView } from '../api/follow-actor.ts';
 import { type PersistedActorSnapshot, listDescendants } from '../state/system-actor.ts';
 import { maskUrls } from '../masking/mask-text.ts';
 
-export { toDisplayJson };
-
 /** A live or persisted XState snapshot. */
 type Snapshot = Omit<PersistedActorSnapshot, 'sessionId' | 'children'>;
 

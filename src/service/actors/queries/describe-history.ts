@@ -1,7 +1,7 @@
 import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import type { Json } from '../../../node/wire/json/json-value.ts';
 import { decodeSentEvent } from '../state/delivery.ts';
-import { toActorDetails, toDisplayJson } from './actor-view.ts';
+import { toActorDetails } from './actor-view.ts';
 import type { ActorHistory, HistoryEntry } from '../api/follow-actor.ts';
 import { deserializeActorState } from '../state/persisted-actor.ts';
 import {
@@ -16,6 +16,7 @@ import { maskEmitted } from '../history/mask-emitted.ts';
 import { maskNestedErrors, maskRecordedErrors } from '../masking/mask-errors.ts';
 import { maskReason } from '../history/serialize-events.ts';
 import { decodeTransitions, type RecordedTransitions } from '../history/recorded-transitions.ts';
+import { toDisplayJson } from '../values/display.ts';
 
 /** The contents of `HistoryRecord.events`. */
 interface StoredEvents {

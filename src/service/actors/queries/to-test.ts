@@ -3,7 +3,6 @@ import { uneval } from 'devalue';
 import { type AnyActorLogic, type AnyStateMachine } from 'xstate';
 import { isInternalEvent } from '../../../node/statechart/events.ts';
 import type { MachineModule } from '../api/machine-module.ts';
-import { toDisplayJson } from './actor-view.ts';
 import { deserializeActorState, type Timer } from '../state/persisted-actor.ts';
 import { ActorSystem } from '../system/actor-system.ts';
 import { createInertHost } from '../system/effects/side-effects.ts';
@@ -22,6 +21,7 @@ import { createOriginalMasker } from '../masking/mask-originals.ts';
 import { REDACTED } from '../masking/mask-text.ts';
 import { isUrl } from '../masking/mask-url.ts';
 import { type Invocation, listInvocations, REPLAY_SOURCE } from '../history/replay-promises.ts';
+import { toDisplayJson } from '../values/display.ts';
 
 /** A history record with its events and its state parsed. */
 interface Entry extends Pick<HistoryRecord, 'from' | 'sent'> {
@@ -225,18 +225,15 @@ function getEventsRaisedOnEntry(machine: AnyStateMachine, id: string, entry: Ent
 /** Returns the test statements for an event. Events from timers and promises need no statements. */
 function generateSteps(id: string, historyEvent: ActorHistoryEvent): string[] {
   const [child, event] = [historyEvent[CHILD_ID_KEY], copyEvent(historyEvent)];
-  const [actor, { type }] = [toSource(id), event];
+  const [actor, { type, input }] = [toSource(id), event];
   if (child !== undefined)
     return [`// ${type} was sent to child actor ${child}`.replaceAll(/\s+/g, ' ')];
   if (type === 'xstate.init')
-    return [`await actors.start(${[actor, ...formatInputArgs(event)].join(', ')});`];
+    return [`await actors.start(${actor}${input === undefined ? '' : `, ${toSource(input)}`});`];
   if (type === 'xstate.stop') return [`await actors.end(${actor});`];
   if (type === 'maelstate.retry') return [`await actors.retry(${actor});`];
   return isInternalEvent(type) ? [] : [`await actors.send(${actor}, ${toSource(event)});`];
 }
-
-const formatInputArgs = ({ input }: ActorHistoryEvent) =>
-  input === undefined ? [] : [toSource(input)];
 
 function toResultSource({ src, id, parentId, result }: Invocation): string {
   const fields = [...(src === undefined ? [] : [`src:${toSource(src)}`]), `id:${toSource(id)}`];

@@ -4,13 +4,13 @@ import { encodeTransitions } from '../../history/recorded-transitions.ts';
 import { serializeHistoryEvents } from '../../history/serialize-events.ts';
 import { recordFormat } from '../../migration/steps/step-table.ts';
 import { describeInlineCode } from '../../migration/snapshot/inline-code.ts';
-import { toDisplayJson } from '../../queries/actor-view.ts';
 import type { ActorSystem } from '../../system/actor-system.ts';
 import { hasRunningWork, type PersistedActor } from '../../state/persisted-actor.ts';
 import { keepsRestarts } from '../crash-loops/restart-records.ts';
 import type { HostEnvironment } from '../environment/host-environment.ts';
 import { copyData } from '../../values/copy-data.ts';
 import { getNextVersion, type PersistedChange } from '../../state/stored-state.ts';
+import { toDisplayJson } from '../../values/display.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 
