@@ -95,8 +95,8 @@ it.each(['restart', 'move'] as const)(
 );
 
 it.each([
-  [70, true],
-  [60, false],
+  [40, true],
+  [28, false],
 ])('a full map whose history took %d percent of the limit accepts overwrites: %s', (count, can) => {
   const cluster = startCluster();
   cluster.overwrite(count);
