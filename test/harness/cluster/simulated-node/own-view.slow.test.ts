@@ -22,6 +22,7 @@ const accepted = {
   'a package with a cache': `lead: () => cached('leader'), count: (roles) => roles.filter((role) => role === cached('leader')).length`,
   'a built-in module': `lead: () => ['leader'], count: (roles) => roles.filter((role) => isDeepStrictEqual(role, ['leader'])).length`,
   'built-in collections': `lead: () => new Set([new Date(0)]), count: countTrue`,
+  'an actor reference': `lead: () => createActor(createMachine({ context: { leads: true } })), count: (roles) => countTrue(roles.map((role) => role?.getSnapshot().context.leads))`,
 };
 
 const refusedSummaries = {
@@ -51,7 +52,7 @@ const refusedVariables = {
 const ways = Object.entries({ ...accepted, ...refusedSummaries, ...refusedVariables });
 const source = `
 import { defineProtocol, Json, reply, request } from 'maelstate';
-import { assign, setup } from 'xstate';
+import { assign, createActor, createMachine, setup } from 'xstate';
 import { isDeepStrictEqual } from 'node:util';
 import { cached, wrap } from 'cached';
 
