@@ -14,6 +14,8 @@ test.each([
   ['migrate', async () => {}],
   ['redact', 'card'],
   ['redact', [/card/]],
+  ['redact', () => ['card']],
+  ['createOn', () => 'event'],
 ])('the %s export %p prevents startup', (name, value) => {
   expect(() => startActors({ default: order, [name]: value })).toThrow(`Invalid ${name} export`);
 });
