@@ -82,7 +82,7 @@ async function checkConfinement(shop: Shop, authorize = allowAnn, count = runs(3
       statuses.add(status);
       expect(text).not.toContain(SECRET);
       // A request that calls itself a retry, but has no key, has an unknown outcome.
-      if (!text.includes('that would identify it')) expect(status).toBeLessThan(500);
+      expect(status).toBeLessThan(text.includes('that would identify it') ? 505 : 500);
     };
     try {
       const bobsType = index % 2 === 0 ? 'send' : 'get';
