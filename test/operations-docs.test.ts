@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { errorCodes, isDefinite } from '../src/node/wire/error-codes.ts';
+import { toMetrics } from '../src/service/common/metric.ts';
 import { parseCodeBlocks } from './support/markdown.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -32,16 +33,14 @@ describe('the metrics reference', () => {
     const typesByName = new Map(
       findRows(page, /^(maelstate|process)_/).map(([name, type]) => [name, type]),
     );
-    const findMetrics = (type: string) =>
-      findAll(source, new RegExp(`${type}Metric\\(\\s*'(\\w+)'`, 'g')).map(
-        (name) => `maelstate_${name}`,
-      );
+    const [table = ''] = findAll(read('src/service/common/metric.ts'), /HELP = \{([^]*?)\n\};/g);
+    const listed = toMetrics(
+      Object.fromEntries(findAll(table, /^ {2}(\w+):/gm).map((key) => [key, 0])),
+    );
     const spelledOut = findAll(source, /name(?: =|:) '((?:maelstate|process)_\w+)'/g);
-    const names = [...findMetrics('gauge'), ...findMetrics('counter'), ...spelledOut];
+    const names = [...listed.map(({ name }) => name), ...spelledOut];
     expect([...typesByName.keys()].toSorted()).toEqual(names.toSorted());
-    for (const type of ['gauge', 'counter']) {
-      expect(findMetrics(type).filter((name) => typesByName.get(name) !== type)).toEqual([]);
-    }
+    expect(listed.filter(({ name, type }) => typesByName.get(name) !== type)).toEqual([]);
   });
 
   test('lists exactly the alerts in alerts.yml, with their durations', () => {
