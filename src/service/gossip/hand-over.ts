@@ -9,7 +9,7 @@ import { LOOKUP_INTERVAL_MS, lookUpMembers, type Lookups, routeAround } from './
 
 /**
  * How long a handover can fail to advance. With the 5 seconds for clients, a stop without a peer then
- * fits into the 10 seconds that Docker allows.
+ * fits into the 10 seconds that Docker allows. If NATS hangs, a reconnect starts this wait once more.
  */
 const HANDOVER_TIMEOUT_MS = 3000;
 
