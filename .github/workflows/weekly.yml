@@ -57,7 +57,8 @@ jobs:
           node-version: '24'
           cache: npm
       - run: npm ci
-      - run: npm run jest -- --runner=jest-runner
+      # Jest keeps every file's modules, and the model checker stops when the heap is nearly full.
+      - run: npm run jest -- --runner=jest-runner --workerIdleMemoryLimit=1GB
 
   versions:
     runs-on: ubuntu-latest
