@@ -48,7 +48,7 @@ interface ConnectionContext extends ConnectionInput {
   loggedErrors: readonly string[];
 }
 
-/** The client's status events, and those of the node. */
+/** The status events of the client and of the node. */
 type ConnectionEvent = Status | { type: 'node.subscribing' | 'handover.stalled' };
 
 type Address = Omit<Member, 'log'>;

@@ -191,7 +191,7 @@ async function discardStaleAdditions(query: Query, schema: string): Promise<void
 /**
  * Runs PL/pgSQL statements if a condition holds. No other process changes the schema in between.
  *
- * @param advice the message of the `UsageError` if the role lacks a privilege
+ * @param advice the message of the `UsageError` if the role is missing a privilege
  */
 async function runIf(query: Query, condition: string, statements: string, advice?: string) {
   const text = `${LOCK_SCHEMA}; DO $$ BEGIN IF ${condition} THEN ${statements} END IF; END $$`;

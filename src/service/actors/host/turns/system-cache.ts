@@ -67,7 +67,7 @@ export interface StepOptions {
   deliveryUpdates?: DeliveryUpdates | undefined;
 }
 
-/** What the parts that run an actor's turns share, besides the host's settings. */
+/** The host's settings, and the objects that all turns of an actor share. */
 export interface TurnEnvironment extends HostEnvironment {
   locks: ActorLocks;
   wakeups: WakeupScheduler;
