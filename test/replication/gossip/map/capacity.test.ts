@@ -39,8 +39,8 @@ function startCluster(value: ReplicatedValue<any, any> = map) {
     put,
     putText,
     hasDropped: () => cluster.hosts[writer]!.snapshot !== undefined,
-    overwrite(count: number) {
-      for (let index = 0; index < count; index++) putText('busy');
+    overwrite(count: number, length?: number) {
+      for (let index = 0; index < count; index++) putText('busy', length);
     },
     fill() {
       let count = 0;
@@ -103,4 +103,28 @@ it.each([
   cluster.fill();
   const results = [cluster.hasDropped(), cluster.putText(0), cluster.putText(1, 10)];
   expect(results).toEqual([true, can, true]);
+});
+
+it('a full map stays full, and accepts the same overwrites, after a restart or a move', () => {
+  const anyHistory = fc.record({
+    event: fc.constantFrom('restart' as const, 'move' as const),
+    overwrites: fc.integer({ min: 0, max: 120 }),
+    length: fc.constantFrom(PERCENT_LENGTH, 1),
+    earlierKeys: fc.integer({ min: 0, max: 60 }),
+  });
+  const property = fc.property(anyHistory, ({ event, overwrites, length, earlierKeys }) => {
+    const [steady, disrupted] = [startCluster(), startCluster()];
+    for (const cluster of [steady, disrupted]) {
+      for (let index = 0; index < earlierKeys; index++) cluster.putText(`early${index}`);
+      cluster.overwrite(length === 1 ? 15 * overwrites : overwrites, length);
+      cluster.fill();
+    }
+    disrupted[event]();
+    const probe = (cluster: typeof steady) => [cluster.putText('new'), cluster.putText(0)];
+    expect(probe(disrupted)).toEqual(probe(steady));
+  });
+  const examples = [
+    [{ event: 'restart', overwrites: 40, length: PERCENT_LENGTH, earlierKeys: 0 }],
+  ] as any;
+  fc.assert(property, { numRuns: runs(12, 300), examples });
 });
