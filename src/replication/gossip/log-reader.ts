@@ -73,7 +73,8 @@ export class LogReader {
     if (!this.#isMap && !this.isReadyMade) return [''];
     const { values } = after as MapLog;
     const registers = values.listChanges(before.values);
-    return values.index?.toKeys(registers) ?? registers;
+    const toKey = values.index?.layout.toKey;
+    return toKey ? new Set(Array.from(registers, toKey)) : registers;
   }
 
   /** Returns `undefined` if a name from `listChanges` is known to have the same value. */

@@ -89,6 +89,46 @@ describe('VersionedMap', () => {
     );
   });
 
+  it('applies any number of changes at once, and leaves the original unchanged', () => {
+    fc.assert(
+      fc.property(changes, fc.nat(11), fc.nat(11), (changeList, firstIndex, secondIndex) => {
+        const { maps, twins } = applyChanges(changeList);
+        const [before, after] = [firstIndex % maps.length, secondIndex % maps.length];
+        const keys = [...twins[before]!.keys(), ...twins[after]!.keys(), 'absent'].toReversed();
+        const changed = keys.filter(
+          (key) => twins[before]!.get(key) !== (twins[after]!.get(key) ?? -1),
+        );
+        const updated = maps[before]!.update(
+          new Map(changed.map((key) => [key, twins[after]!.get(key)])),
+        );
+        expect(JSON.stringify([maps[before], updated, updated.size])).toBe(
+          JSON.stringify([
+            sortEntries(twins[before]!),
+            sortEntries(twins[after]!),
+            twins[after]!.size,
+          ]),
+        );
+      }),
+    );
+  });
+
+  it('lists the entries under a prefix', () => {
+    fc.assert(
+      fc.property(fc.array(fc.nat(3000), { size: 'large' }), fc.nat(40), (numbers, first) => {
+        const map = VersionedMap.of(numbers.map((number) => [`${number}`, number] as const));
+        for (const prefix of ['', `${first}`, `${first}.`, 'z']) {
+          const keys = [...new Set(numbers.map(String))].filter((key) => key.startsWith(prefix));
+          expect(map.entriesWithPrefix(prefix).join()).toBe(
+            keys
+              .toSorted()
+              .map((key) => [key, key])
+              .join(),
+          );
+        }
+      }),
+    );
+  });
+
   it('returns the changed keys between any two versions', () => {
     fc.assert(
       fc.property(changes, fc.nat(11), fc.nat(11), (changeList, firstIndex, secondIndex) => {

@@ -14,13 +14,6 @@ export function toPrefixes(key: string): [shares: string, copies: string] {
   return [start, `{"seen":${start}`];
 }
 
-function* listNames(map: VersionedMap<string, unknown>, prefix: string): Generator<string> {
-  for (const [name] of map.entriesFrom(map.countBefore(prefix))) {
-    if (!name.startsWith(prefix)) return;
-    yield name;
-  }
-}
-
 /**
  * The last values of a counter's expired shares, for as long as their key has a copy. They tell a process
  * whether a copy has all of its additions. Reads ignore them, and they are never stored or sent.
@@ -40,8 +33,8 @@ export class ForgottenShares {
   add(register: string, value: Json | undefined, remaining: VersionedMap<string, unknown>) {
     const [shares, copies] = toPrefixes(toKey(register));
     let values = this.#values;
-    if (listNames(remaining, copies).next().done)
-      for (const name of listNames(this.#values, shares)) values = values.delete(name);
+    if (remaining.entriesWithPrefix(copies).length === 0)
+      for (const [name] of this.#values.entriesWithPrefix(shares)) values = values.delete(name);
     else if (register.startsWith(shares)) values = values.set(register, value);
     return values === this.#values ? this : new ForgottenShares(values);
   }

@@ -19,27 +19,20 @@ export class KeyIndex<R> {
     this.#keys = keys;
   }
 
-  /** Returns the keys that the given registers belong to. */
-  toKeys(registers: Iterable<string>): Set<string> {
-    const keys = new Set<string>();
-    for (const register of registers) keys.add(this.layout.toKey(register));
-    return keys;
-  }
-
   update(registers: R, changed: Iterable<string>): KeyIndex<R> {
-    let keys = this.#keys;
-    for (const key of this.toKeys(changed)) {
-      if (this.layout.get(registers, key) === undefined) keys = keys.delete(key);
-      else if (!keys.has(key)) keys = keys.set(key, true);
+    const changes = new Map<string, true | undefined>();
+    for (const register of changed) {
+      const key = this.layout.toKey(register);
+      const hasValue = this.layout.get(registers, key) !== undefined;
+      if (hasValue !== this.#keys.has(key)) changes.set(key, hasValue || undefined);
     }
-    return keys === this.#keys ? this : new KeyIndex(this.layout, keys);
+    return changes.size === 0 ? this : new KeyIndex(this.layout, this.#keys.update(changes));
   }
 
   /** Returns the keys that start with `prefix`, in order, with their values. */
   list(registers: R, prefix: string): [key: string, value: Json][] {
     const entries: [string, Json][] = [];
-    for (const [key] of this.#keys.entriesFrom(this.#keys.countBefore(prefix))) {
-      if (!key.startsWith(prefix)) break;
+    for (const [key] of this.#keys.entriesWithPrefix(prefix)) {
       const value = this.layout.get(registers, key); // The key may have just expired.
       if (value !== undefined) entries.push([key, value]);
     }
