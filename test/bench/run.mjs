@@ -20,8 +20,13 @@ const benchmarks = {
     'A gossip service in an application, against NATS KV',
     'gossip/shared-state.mjs',
   ],
+  'stream-load': [
+    'CPU time of a start that loads its keys from JetStream',
+    'gossip/stream-load.mjs',
+  ],
   prefixes: ['Cost of a prefix beside other keys and their watchers', 'gossip/prefixes.mjs'],
   raft: ['Raft messages, latency, and failover time', 'raft/raft.mjs'],
+  states: ["A Raft service's CPU time per write, by kind of state", 'raft/states.mjs'],
   nodes: ['Every example node under its challenge workload', 'nodes.mjs'],
   durability: ['Throughput with and without a data directory', 'durability.mjs'],
   nats: ['NATS transport, against stdin and stdout', 'nats.mjs'],

@@ -1,13 +1,13 @@
 // `npm run bench -- shared-state` compares a gossip service with NATS KV, on the same NATS server.
 // Requires nats-server.
-import { fork, spawn } from 'node:child_process';
+import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { alternate, formatRatio, median, printTable } from '../support/compare.mjs';
+import { startNats } from '../support/nats-server.mjs';
 import { now, openStore, WATCHED_KEY } from './stores.mjs';
 
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 7);
@@ -31,17 +31,10 @@ function readCpuMs(pids) {
   return files.reduce((sum, file) => sum + parseInt(readFileSync(file, 'utf8')) / 1e6, 0);
 }
 
-async function startNats(port = -1) {
-  const args = ['-a', '127.0.0.1', '-p', String(port), '-js', '-sd', folder];
-  const child = spawn('nats-server', args, { stdio: ['ignore', 'ignore', 'pipe'] });
-  children.push(child);
-  let address;
-  for await (const line of createInterface({ input: child.stderr })) {
-    address ??= /client connections on (\S+)/.exec(line)?.[1];
-    if (line.includes('Server is ready')) break;
-  }
-  child.stderr.resume();
-  return { child, url: `nats://${address}`, port: Number(address.split(':')[1]) };
+async function startServer(port) {
+  const server = await startNats(folder, port);
+  children.push(server.child);
+  return server;
 }
 
 /** Starts three processes. For gossip, the first is the hub, so each measured write takes two hops. */
@@ -128,7 +121,7 @@ async function testOutage(server, clusters) {
     const value = await cluster.get('key0').catch(() => undefined);
     attempts.push({ name, value, wait: await cluster.send().catch(() => undefined) });
   }
-  await startNats(server.port);
+  await startServer(server.port);
   const restartedAt = now();
   const rows = [];
   for (const { name, value, wait } of attempts) {
@@ -154,7 +147,7 @@ const titles = {
 };
 
 try {
-  const server = await startNats();
+  const server = await startServer();
   const clusters = [];
   for (const [name, options] of Object.entries(setups)) {
     const location = { nats: server.url, cluster: `bench${clusters.length}` };
