@@ -1,6 +1,6 @@
 import { CounterLog } from '../crdts/counter-log.ts';
 import { getMapState, hasDroppedEntries } from '../crdts/map-state.ts';
-import { type MapEntry, Registers, TICKS_PER_MS } from '../crdts/registers.ts';
+import { getOldestMs, Registers } from '../crdts/registers.ts';
 import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
 import { dropsHistory, type MapLog, type ReplicatedValue } from '../crdts/replicated-values.ts';
 
@@ -26,9 +26,6 @@ function* listRanges(log: ReplicatedLog): Generator<EntryRange> {
   }
 }
 
-const getOldestEntryMs = (ranges: readonly EntryRange[]) =>
-  Math.min(...ranges.map(({ values }) => (values[0] as MapEntry).time / TICKS_PER_MS));
-
 export function createLogExport(value: ReplicatedValue<any, any>): LogExport {
   const isMap = (value.nothing as MapLog).values instanceof Registers;
   const erases = dropsHistory(value);
@@ -46,6 +43,6 @@ export function createLogExport(value: ReplicatedValue<any, any>): LogExport {
         items: state as unknown as Iterable<unknown>,
       };
     },
-    getOldestMs: erases ? getOldestEntryMs : undefined,
+    getOldestMs: erases ? getOldestMs : undefined,
   };
 }
