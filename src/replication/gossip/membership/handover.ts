@@ -1,5 +1,5 @@
 import type { EndpointId } from 'maelstate';
-import type { ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
+import { countBeyond, type ReplicatedLog, type VersionVector } from '../crdts/replicated-log.ts';
 import type { Incoming } from '../protocol/messages.ts';
 import type { Peer, Routes } from '../routing/plan-routes.ts';
 
@@ -44,8 +44,7 @@ export function advanceHandover(
   if (!target) return undefined;
   const extension = ask ? { handoverTarget: latestLog.version() } : undefined;
   if (!has) return extension;
-  const counts = Object.entries(target).map(([origin, count]) => Math.min(count, has[origin] ?? 0));
-  const position = `${counts.reduce((sum, count) => sum + count, 0)} ${map?.staged?.count}`;
+  const position = `${countBeyond(target) - countBeyond(target, has)} ${map?.staged?.count}`;
   if (position === peerPositions?.[src]) return extension;
   return {
     ...extension,
@@ -55,10 +54,8 @@ export function advanceHandover(
 }
 
 /** Returns whether a peer has the target. A lost peer may have stopped, so it doesn't count. */
-export function hasConfirmed({ status, version }: Peer, target: VersionVector): boolean {
-  if (!version || status === 'lost') return false;
-  return Object.keys(target).every((origin) => (version[origin] ?? 0) >= target[origin]!);
-}
+export const hasConfirmed = ({ status, version }: Peer, target: VersionVector): boolean =>
+  version !== undefined && status !== 'lost' && countBeyond(target, version) === 0;
 
 /**
  * Returns whether one peer, and every other peer that isn't absent, has confirmed. A lost link

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { wallClock } from '../../../node/runtime/process-environment.ts';
 import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
-import type {
-  EntryRange,
-  ReplicatedLog,
-  VersionVector,
+import {
+  countBeyond,
+  type EntryRange,
+  type ReplicatedLog,
 } from '../../../replication/gossip/crdts/replicated-log.ts';
 import { MAX_HISTORY_MS } from '../../../replication/gossip/storage/map-storage.ts';
 import { encodeMessage, encodeParts } from './format.ts';
@@ -215,13 +215,6 @@ export class StreamWriter {
     }
     return batch;
   }
-}
-
-/** Returns the number of entries that `version` counts, and `base` doesn't. */
-function countBeyond(version: VersionVector, base: VersionVector = {}): number {
-  let count = 0;
-  for (const origin in version) count += Math.max(0, version[origin]! - (base[origin] ?? 0));
-  return count;
 }
 
 /** Returns the stream's size relative to the limits for copies. */
