@@ -53,12 +53,6 @@ function getOthersBytes(node: NodeInput): number {
   return share > MAX_IGNORED_SHARE ? share * getLogLimit(node) : 0;
 }
 
-/** Returns the memory that counts toward the limit. Unless the log is small, that includes the others. */
-function getUsedBytes(node: NodeInput, logBytes: number): number {
-  const isSmall = logBytes < SMALL_LOG_FRACTION * getLogLimit(node);
-  return isSmall ? logBytes : logBytes + getOthersBytes(node);
-}
-
 /** Returns the value of `expectedLogBytes` at which the node rejects changes. */
 export function getRemainingLimit(node: NodeInput): number {
   const limit = getLogLimit(node);
@@ -77,8 +71,9 @@ export function hasRoom(node: NodeInput & LimitUse, growth: number): boolean {
 /** Logs when a new estimate nears or reaches the limit. */
 export function checkAlerts(node: NodeInput & LimitUse, logBytes: number, keysExpire: boolean) {
   const { alertedBytes: before = 0, nodeId } = node;
-  const after = getUsedBytes(node, logBytes);
   const limit = getLogLimit(node);
+  // Unless the log is small, the others count toward its limit.
+  const after = logBytes < SMALL_LOG_FRACTION * limit ? logBytes : logBytes + getOthersBytes(node);
   const crosses = (bytes: number) => before < bytes && after >= bytes;
   const emitted: LogEvent[] = [];
   if (crosses(limit)) {

@@ -7,25 +7,19 @@ export class ProgressTracker {
   onChange: ((progress: GossipProgress) => void) | undefined;
   readonly #waiters = new Set<() => void>();
   readonly #ending = new AbortController();
-  #current: GossipProgress;
+  /** Aborts when the node has stopped. */
+  readonly ended: AbortSignal = this.#ending.signal;
+  /** Only `update` changes this. */
+  current: GossipProgress;
 
   constructor(initial: GossipProgress) {
-    this.#current = initial;
-  }
-
-  get current(): GossipProgress {
-    return this.#current;
-  }
-
-  /** Aborts when the node has stopped. */
-  get ended(): AbortSignal {
-    return this.#ending.signal;
+    this.current = initial;
   }
 
   /** Call this with the progress of each snapshot. */
   update(progress: GossipProgress): void {
-    if (isSameProgress(progress, this.#current)) return;
-    this.#current = progress;
+    if (isSameProgress(progress, this.current)) return;
+    this.current = progress;
     this.onChange?.(progress);
     for (const check of this.#waiters) check();
   }
@@ -42,9 +36,9 @@ export class ProgressTracker {
    */
   async waitFor(test: (progress: GossipProgress) => boolean, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
-    if (test(this.#current)) return;
+    if (test(this.current)) return;
     const register = (resolve: () => void) => {
-      const check = () => test(this.#current) && resolve();
+      const check = () => test(this.current) && resolve();
       this.#waiters.add(check);
       return () => this.#waiters.delete(check);
     };
