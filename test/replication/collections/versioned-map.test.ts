@@ -118,7 +118,7 @@ describe('VersionedMap', () => {
         const map = VersionedMap.of(numbers.map((number) => [`${number}`, number] as const));
         for (const prefix of ['', `${first}`, `${first}.`, 'z']) {
           const keys = [...new Set(numbers.map(String))].filter((key) => key.startsWith(prefix));
-          expect(map.entriesWithPrefix(prefix).join()).toBe(
+          expect(map.listPrefix(prefix, (key, value) => [key, value]).join()).toBe(
             keys
               .toSorted()
               .map((key) => [key, key])

@@ -33,8 +33,8 @@ export class ForgottenShares {
   add(register: string, value: Json | undefined, remaining: VersionedMap<string, unknown>) {
     const [shares, copies] = toPrefixes(toKey(register));
     let values = this.#values;
-    if (remaining.entriesWithPrefix(copies).length === 0)
-      for (const [name] of this.#values.entriesWithPrefix(shares)) values = values.delete(name);
+    if (remaining.listPrefix(copies, String).length === 0)
+      for (const name of values.listPrefix(shares, String)) values = values.delete(name);
     else if (register.startsWith(shares)) values = values.set(register, value);
     return values === this.#values ? this : new ForgottenShares(values);
   }

@@ -31,11 +31,9 @@ export class KeyIndex<R> {
 
   /** Returns the keys that start with `prefix`, in order, with their values. */
   list(registers: R, prefix: string): [key: string, value: Json][] {
-    const entries: [string, Json][] = [];
-    for (const [key] of this.#keys.entriesWithPrefix(prefix)) {
+    return this.#keys.listPrefix(prefix, (key) => {
       const value = this.layout.get(registers, key); // The key may have just expired.
-      if (value !== undefined) entries.push([key, value]);
-    }
-    return entries;
+      return value === undefined ? undefined : [key, value];
+    });
   }
 }

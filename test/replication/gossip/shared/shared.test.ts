@@ -201,7 +201,7 @@ it('a listing reads nothing of the deleted keys under its prefix', async () => {
     await Promise.all([map.set(`k${index}`, 1), counts.add(`k${index}`)]);
     if (index > 0) await Promise.all([map.delete(`k${index}`), counts.delete(`k${index}`)]);
   }
-  const spies = (['get', 'entriesFrom', 'entriesWithPrefix'] as const).map((name) =>
+  const spies = (['get', 'entriesFrom', 'listPrefix'] as const).map((name) =>
     jest.spyOn(VersionedMap.prototype, name as 'get'),
   );
   expect([await map.entries('k'), await counts.entries('k')]).toEqual([[['k0', 1]], [['k0', 1]]]);
