@@ -1,6 +1,6 @@
 import type { EndpointId, Json } from 'maelstate';
 import { List } from '../../collections/list.ts';
-import { isSingleWrite } from '../crdts/check-state.ts';
+import { isSingleWrite } from '../crdts/map-state.ts';
 import { covers, type ReplicatedLog, type VersionVector } from '../crdts/replicated-log.ts';
 import { expires, usesClock } from '../crdts/replicated-values.ts';
 import type { MapStatus, StatePart } from '../protocol/messages.ts';
