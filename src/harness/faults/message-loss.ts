@@ -8,6 +8,7 @@ import type { Fault } from './fault.ts';
 const MAX_FLIGHT_SECONDS = 1;
 
 interface LossCause {
+  /** A description such as `n2 was down`. */
   text: string;
   fault: Fault;
 }
@@ -39,14 +40,4 @@ export function findMessageLossCause(
   if (!first || otherCauses.length > 0) return undefined;
   const [text, fault] = first;
   return { text, fault };
-}
-
-/**
- * Returns the description from `findMessageLossCause`, such as `n2 was down`, or `undefined` if the
- * cause is unknown.
- */
-export function describeMessageLossCause(
-  ...args: Parameters<typeof findMessageLossCause>
-): string | undefined {
-  return findMessageLossCause(...args)?.text;
 }

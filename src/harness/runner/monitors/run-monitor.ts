@@ -21,6 +21,7 @@ import {
 } from '../../checkers/finding.ts';
 import type { CheckerSummaryLine } from '../../checkers/checker.ts';
 import { hasType } from '../../checkers/finding-types.ts';
+import { findMessageLossCause } from '../../faults/message-loss.ts';
 import {
   getTestNodeIds,
   getNodeForProcess,
@@ -32,7 +33,6 @@ import { UnresponsiveNodeDetector } from './unresponsive-node-detector.ts';
 import { LoopGuard } from './loop-guard.ts';
 import { MessageGrowthDetector } from './message-growth-detector.ts';
 import { isLasting, separates } from '../../faults/lasting-faults.ts';
-import { describeMessageLossCause } from '../../faults/message-loss.ts';
 
 interface MonitorContext {
   clock: HarnessClock;
@@ -81,7 +81,7 @@ export class RunMonitor {
       getFaultImpact: this.#getFaultImpact,
       getCpuTimeMs,
       causeOfMessageLoss: (message, sentAt) =>
-        describeMessageLossCause(message, this.#toWorkloadSeconds(sentAt), context.schedule),
+        findMessageLossCause(message, this.#toWorkloadSeconds(sentAt), context.schedule)?.text,
     });
   }
 
