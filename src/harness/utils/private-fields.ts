@@ -1,15 +1,14 @@
+import { getOrAdd } from './get-or-add.ts';
+
 const resultsByPrototype = new WeakMap<object, boolean>();
 
 /** Returns whether objects with this prototype have state in private fields. */
 export function hasPrivateFields(prototype: object | null): boolean {
   if (prototype === null) return false;
-  let result = resultsByPrototype.get(prototype);
-  if (result === undefined) {
+  return getOrAdd(resultsByPrototype, prototype, () => {
     const source = Object.hasOwn(prototype, 'constructor') ? String(prototype.constructor) : '';
-    result = declaresPrivateField(source) || hasPrivateFields(Object.getPrototypeOf(prototype));
-    resultsByPrototype.set(prototype, result);
-  }
-  return result;
+    return declaresPrivateField(source) || hasPrivateFields(Object.getPrototypeOf(prototype));
+  });
 }
 
 /** Returns whether a class accesses a private member that is neither a method nor static. */

@@ -5,6 +5,7 @@ import { type FailurePrediction, predictFailure } from '../../harness/player/pre
 import { StepPreviewer } from '../../harness/player/step-previewer.ts';
 import type { ScenarioTarget } from '../../harness/stepper/stepper.ts';
 import { awaitTurns, type Turns, waitForNextTask } from '../../harness/stepper/turns.ts';
+import { getOrAdd } from '../../harness/utils/get-or-add.ts';
 
 /**
  * Delay after a step before searching for no-op deliveries, in milliseconds. It lets the step
@@ -31,11 +32,8 @@ export interface SearchStart {
 export function useNoOpSteps({ subject, executedSteps, frame }: SearchStart) {
   const previewer = useMemo(() => subject && new StepPreviewer(subject), [subject]);
   const cache = useMemo(() => new Map<string, boolean>(), [frame]);
-  const isNoOp = (choice: string): boolean => {
-    const isIdle = cache.get(choice) ?? previewer?.isIdle(executedSteps, choice) ?? false;
-    cache.set(choice, isIdle);
-    return isIdle;
-  };
+  const isNoOp = (choice: string): boolean =>
+    getOrAdd(cache, choice, () => previewer?.isIdle(executedSteps, choice) ?? false);
   const [result, setResult] = useState<{ frame: Frame; noOpSteps: ReadonlySet<string> }>();
   useEffect(() => {
     if (!subject) return undefined;

@@ -7,6 +7,7 @@ import { replyOf } from '../../../node/wire/schemas.ts';
 import { AnyInteger } from '../../history/any-integer.ts';
 import { describeSchemaViolation } from '../../history/schema-error.ts';
 import type { Finding } from '../../checkers/finding.ts';
+import { getOrAdd } from '../../utils/get-or-add.ts';
 import { omitMsgId } from './network.ts';
 import { createNodeViolation } from './protocol-warnings.ts';
 
@@ -22,9 +23,7 @@ const validatorsByReplies = new WeakMap<object, ReplyValidator>();
 
 /** Like `createReplyValidator`, but compiles each set of schemas only once. */
 export function getReplyValidator(replies: Record<string, TSchema>): ReplyValidator {
-  if (!validatorsByReplies.has(replies))
-    validatorsByReplies.set(replies, createReplyValidator(replies));
-  return validatorsByReplies.get(replies)!;
+  return getOrAdd(validatorsByReplies, replies, () => createReplyValidator(replies));
 }
 
 /**

@@ -1,3 +1,4 @@
+import { getOrAdd } from '../../../harness/utils/get-or-add.ts';
 import type { SnapshotRecord } from '../../../node/inspector/inspection-event.ts';
 import type { DiagramNode } from '../../shared/ring/captions.ts';
 import { getLeafStateKeys } from '../../../node/statechart/state-value.ts';
@@ -26,9 +27,7 @@ export function getNodeViewAt(
   const root = recording.actor(node.root);
   const record = root && recording.findSnapshot(root, position);
   if (!record) return getInactiveNodeView(id, 'starting');
-  const nodeView = viewsByRecord.get(record) ?? createNodeView(id, record);
-  viewsByRecord.set(record, nodeView);
-  return nodeView;
+  return getOrAdd(viewsByRecord, record, () => createNodeView(id, record));
 }
 
 function createNodeView(
@@ -49,8 +48,5 @@ function createNodeView(
 const inactiveViews = new Map<string, DiagramNode>();
 
 function getInactiveNodeView(id: string, role: string): DiagramNode {
-  const key = `${id} ${role}`;
-  const node = inactiveViews.get(key) ?? { id, role, isRunning: false };
-  inactiveViews.set(key, node);
-  return node;
+  return getOrAdd(inactiveViews, `${id} ${role}`, () => ({ id, role, isRunning: false }));
 }

@@ -1,3 +1,4 @@
+import { getOrAdd } from '../../../harness/utils/get-or-add.ts';
 import { toCanonicalJson } from '../../../node/wire/json/canonical-json.ts';
 import type { Message } from '../../../node/wire/message.ts';
 import { spellOut } from '../../../replication/gossip/protocol/spell-out.ts';
@@ -129,10 +130,6 @@ export class MessageMatcher {
     // The sender's record shows an undefined field as null, and encoding can move `msg_id`.
     const withoutNulls = JSON.parse(JSON.stringify(body, (_, value) => value ?? undefined));
     const key = `${src} ${dest} ${toCanonicalJson(withoutNulls)}`;
-    const existing = this.#unmatchedByKey.get(key);
-    if (existing) return existing;
-    const unmatched = { sent: [], early: [], last: undefined };
-    this.#unmatchedByKey.set(key, unmatched);
-    return unmatched;
+    return getOrAdd(this.#unmatchedByKey, key, () => ({ sent: [], early: [], last: undefined }));
   }
 }

@@ -1,3 +1,4 @@
+import { getOrAdd } from '../../../harness/utils/get-or-add.ts';
 import {
   type ActorRecord,
   type PartitionRecord,
@@ -317,20 +318,15 @@ export class Recording {
   }
 
   #getMessagePositions(message: DiagramMessage): MessagePositions {
-    const positions = this.#messagePositions.get(message) ?? {
+    return getOrAdd(this.#messagePositions, message, () => ({
       sent: undefined,
       received: undefined,
-    };
-    this.#messagePositions.set(message, positions);
-    return positions;
+    }));
   }
 
   #getOrAddNode(id: string): NodeTrack {
-    const existingNode = this.nodes.get(id);
-    if (existingNode) return existingNode;
-    const node: NodeTrack = { id, root: getRootSessionId(id), actors: [], starts: [], exits: [] };
-    this.nodes.set(id, node);
-    return node;
+    const root = getRootSessionId(id);
+    return getOrAdd(this.nodes, id, () => ({ id, root, actors: [], starts: [], exits: [] }));
   }
 }
 
