@@ -5,6 +5,7 @@ import { runInterruptibly } from './interruption.ts';
 
 const REDRAW_MS = 200;
 const LINE_EVERY_MS = 2000;
+const BAR_OPTIONS = { barsize: 24, hideCursor: true, clearOnComplete: true };
 
 export interface ProgressDisplay {
   stop(): void;
@@ -22,13 +23,7 @@ export function showProgress(
 }
 
 function showBar(getProgress: () => TestProgress, timeLimit: number) {
-  const bar = new cliProgress.SingleBar({
-    format: '{bar} {text}',
-    barsize: 24,
-    hideCursor: true,
-    clearOnComplete: true,
-    stopOnComplete: false,
-  });
+  const bar = new cliProgress.SingleBar({ ...BAR_OPTIONS, format: '{bar} {text}' });
   const payload = () => ({ text: formatProgress(getProgress(), timeLimit) });
   const redraw = () => bar.update(Math.min(getProgress().loadSeconds, timeLimit), payload());
   bar.start(timeLimit, 0, payload());
@@ -89,10 +84,8 @@ export async function withProgressBar<T>(
   run: (signal: AbortSignal, show: UpdateProgress) => Promise<T>,
 ): Promise<T> {
   const bar = new cliProgress.SingleBar({
+    ...BAR_OPTIONS,
     format,
-    barsize: 24,
-    hideCursor: true,
-    clearOnComplete: true,
     noTTYOutput: true,
     notTTYSchedule: 5000,
   });
