@@ -185,18 +185,11 @@ function CommandInput({ player }: { player: Player }) {
 
 /** Renders buttons that copy the run as a link, a script, or a test. */
 function CopyRunButtons({ player }: { player: Player }) {
-  const { file, exportName, options, settings, subject, workload, branches } = player;
+  const { subject, workload, branches } = player;
   const { choices, at } = branches;
   const executedSteps = choices.slice(0, at);
   const hasView = subject?.view !== undefined;
-  const test = {
-    file,
-    exportName,
-    workload: workload.module ?? workload.name,
-    hasView,
-    options,
-    settings,
-  };
+  const test = { ...player, workload: workload.module ?? workload.name, hasView };
   return (
     <section aria-labelledby="copies">
       <h2 id="copies">Copy this run</h2>
