@@ -7,18 +7,22 @@ import type { Camera } from './camera.ts';
 import type { ChartNotes } from './chart-notes.ts';
 import { NoteBadges } from './note-badges.tsx';
 
-interface StatechartSvgProps {
-  title: string;
-  layout: ChartLayout;
-  camera: Camera;
-  size: Size;
+/** What to show on a statechart. */
+export interface ChartHighlights {
   /** Paths of the active states. Empty if the actor has stopped. */
   active: ReadonlySet<string>;
   /** The transitions that the latest event triggered. */
   taken: readonly TakenTransition[];
   /** The transitions that earlier events triggered. */
-  earlier: readonly TakenTransition[];
-  notes?: ChartNotes | undefined;
+  earlierTransitions?: readonly TakenTransition[];
+  notes?: ChartNotes;
+}
+
+interface StatechartSvgProps extends ChartHighlights {
+  title: string;
+  layout: ChartLayout;
+  camera: Camera;
+  size: Size;
   /** Whether states are rendered as buttons. */
   isSelectable: boolean;
 }
@@ -34,7 +38,7 @@ export function StatechartSvg({
   size,
   active,
   taken,
-  earlier,
+  earlierTransitions: earlier = [],
   notes = {},
   isSelectable,
 }: StatechartSvgProps) {

@@ -1,6 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { PageChart } from '../../../diagram/page-chart.ts';
-import type { TakenTransition } from '../../../node/statechart/taken-transition.ts';
 import { getOverflowEdges } from '../overflow-edges.ts';
 import { usePanZoom, ZOOM_STEP } from '../use-pan-zoom.ts';
 import { useSize } from '../use-size.ts';
@@ -13,8 +12,7 @@ import {
   createReadableCamera,
   zoomCamera,
 } from './camera.ts';
-import { StatechartSvg } from './statechart-svg.tsx';
-import type { ChartNotes } from './chart-notes.ts';
+import { type ChartHighlights, StatechartSvg } from './statechart-svg.tsx';
 
 /** Minimum scale at which an outline is readable. Outlines use a larger font than full charts. */
 const MIN_OUTLINE_SCALE = 0.6;
@@ -28,22 +26,12 @@ const MIN_OUTLINE_SCALE = 0.6;
 export function StatechartViewer({
   title,
   layout: chart,
-  active,
-  taken,
-  earlierTransitions = [],
-  notes,
   onSelectState,
-}: {
+  ...highlights
+}: ChartHighlights & {
   /** Accessible description of the diagram. */
   title: string;
   layout: PageChart;
-  /** Paths of the active states. Empty if the actor has stopped. */
-  active: ReadonlySet<string>;
-  /** The transitions that the latest event triggered. */
-  taken: readonly TakenTransition[];
-  /** The transitions that earlier events triggered. */
-  earlierTransitions?: readonly TakenTransition[];
-  notes?: ChartNotes;
   /**
    * Called with the path of a clicked state. In the outline, a click zooms in on the state instead.
    */
@@ -57,7 +45,7 @@ export function StatechartViewer({
   const isOutline = outline !== undefined && !isDetailed;
   const layout = isOutline ? outline : chart;
   const isChoosable = isOutline || onSelectState !== undefined;
-  const activeBounds = getActiveStateBounds(layout, active, size);
+  const activeBounds = getActiveStateBounds(layout, highlights.active, size);
   const fittedCamera = fitCamera(layout, size);
   const outlineFits = isOutline && fittedCamera.scale >= MIN_OUTLINE_SCALE;
   const camera =
@@ -124,10 +112,7 @@ export function StatechartViewer({
           layout={layout}
           camera={camera}
           size={size}
-          active={active}
-          taken={taken}
-          earlier={earlierTransitions}
-          notes={notes}
+          {...highlights}
           isSelectable={isChoosable}
         />
       </div>
