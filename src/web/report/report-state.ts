@@ -50,27 +50,17 @@ export const useReport = (): ReportState => useContext(ReportStateContext) as Re
 
 /** Creates and holds the report state, including the initial time range of the message diagram. */
 export function useReportState(data: ReportData): ReportState {
-  const derived = useMemo((): Pick<
-    ReportState,
-    'data' | 'kinds' | 'table' | 'span' | 'bounds' | 'hoverTime' | 'getClientNode'
-  > => {
-    const operationTypes = [...new Set(data.operations.list.map(({ f }) => f))];
-    const table = buildMessageTable(data.messages.list, operationTypes);
+  const derived = useMemo(() => {
+    const kinds = [...new Set(data.operations.list.map(({ f }) => f))];
     const { clients } = data.run;
-    const getClientNode = (process: number) => clients[process % clients.length];
-    const [span, bounds, hoverTime] = [
-      getChartTimeRange(data),
-      getRunTimeRange(data),
-      new HoverTime(),
-    ];
     return {
       data,
-      kinds: operationTypes,
-      table,
-      span,
-      bounds,
-      hoverTime,
-      getClientNode,
+      kinds,
+      table: buildMessageTable(data.messages.list, kinds),
+      span: getChartTimeRange(data),
+      bounds: getRunTimeRange(data),
+      hoverTime: new HoverTime(),
+      getClientNode: (process: number) => clients[process % clients.length],
     };
   }, [data]);
   const { table, span } = derived;
@@ -78,18 +68,9 @@ export function useReportState(data: ReportData): ReportState {
     const firstDiagram = data.diagrams[0]?.picture;
     if (firstDiagram?.kind === 'propagation')
       return getPropagationRange(firstDiagram.value, data, span);
-    const { from, to } = data.failedAt ?? {};
-    const failureRange = from !== undefined && {
-      from: toSeconds(from),
-      to: toSeconds(to as number),
-    };
-    return getInitialMessageRange(
-      table,
-      data.run.nodes.length,
-      span,
-      innerWidth,
-      failureRange || undefined,
-    );
+    const { failedAt } = data;
+    const failureRange = failedAt && { from: toSeconds(failedAt.from), to: toSeconds(failedAt.to) };
+    return getInitialMessageRange(table, data.run.nodes.length, span, innerWidth, failureRange);
   }, [data, table, span]);
   const [view, setView] = useState(initialView);
   const [value, setValue] = useState<number | undefined>(undefined);
