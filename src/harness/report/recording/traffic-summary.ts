@@ -2,10 +2,8 @@ import { isSameJson } from '../../../node/wire/json/canonical-json.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { isClient } from '../../cluster/network/network.ts';
 import { isService } from '../../cluster/services/services.ts';
-import type { JournalLine } from '../../results/read-journal.ts';
+import type { JournalLine, SendLine } from '../../results/read-journal.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
-
-type SentMessage = Extract<JournalLine, { type: 'send' }>;
 
 /** Maximum number of combinations of message type and field that are tracked. */
 const MAX_FIELDS = 1000;
@@ -29,7 +27,7 @@ interface ConstantBody {
 /** Summarizes the destinations and fields of the messages that nodes sent. */
 export class TrafficSummary {
   /** For each node that sent messages to itself, the first of those messages. */
-  readonly firstToSelf = new Map<EndpointId, SentMessage>();
+  readonly firstToSelf = new Map<EndpointId, SendLine>();
   toSelfCount = 0;
   /** Number of messages to other nodes and to services. */
   peerMessageCount = 0;
@@ -48,7 +46,7 @@ export class TrafficSummary {
     for (const [field, value] of Object.entries(body)) this.#addField(body.type, field, value);
   }
 
-  #compareBody({ src, dest, body }: SentMessage): void {
+  #compareBody({ src, dest, body }: SendLine): void {
     const bodies = this.constantBodies;
     if (!bodies) return;
     const { type = '', msg_id: _id, in_reply_to: _to, ...payload } = body;
