@@ -14,6 +14,6 @@ describe('ReorderBuffer', () => {
     buffer.add(records(1190, 1400));
     expect(getTimes(buffer.take(false))).toEqual([1190, 1200]);
     expect(getTimes(buffer.take(true))).toEqual([1400]);
-    expect(buffer.isEmpty).toBe(true);
+    expect(buffer.take(true)).toEqual([]);
   });
 });

@@ -99,7 +99,7 @@ export class Recording {
   /** Starts indexing the snapshots of a node's root actor, for a source that has no actor records. */
   trackRootActor(node: string): void {
     const sessionId = this.#getOrAddNode(node).root;
-    const actor = { sessionId, node, name: node, chart: null, isRoot: true };
+    const actor = { sessionId, name: node, chart: null, isRoot: true };
     this.#actors.set(sessionId, { ...actor, starts: [this.end], snapshots: [] });
   }
 
@@ -285,7 +285,6 @@ export class Recording {
     const { sessionId, chart } = record;
     const actor: ActorTrack = {
       sessionId,
-      node: node.id,
       name: getActorName(record),
       chart,
       isRoot,

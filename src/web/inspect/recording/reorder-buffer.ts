@@ -20,10 +20,6 @@ export class ReorderBuffer {
     }
   }
 
-  get isEmpty(): boolean {
-    return this.#pending.length === 0;
-  }
-
   /**
    * Removes and returns the records that are older than the reorder window, sorted by time. If
    * `shouldFlush` is true, returns all records.

@@ -4,7 +4,6 @@ export type Position = number;
 /** An index of one actor's records in a recording. */
 export interface ActorTrack {
   sessionId: string;
-  node: string;
   name: string;
   /**
    * The ID of the actor's statechart, or `null` if the actor isn't a state machine or can't be
