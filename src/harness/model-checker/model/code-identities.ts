@@ -27,8 +27,7 @@ export class CodeIdentities {
 
   /** @param module Identifies the instance of the node's module. */
   constructor(module: object) {
-    this.#shared = sharedCode.get(module) ?? new Map();
-    sharedCode.set(module, this.#shared);
+    this.#shared = getOrAdd(sharedCode, module, () => new Map());
   }
 
   /** Records the code in the current snapshot of a newly started actor as that actor's constants. */
@@ -82,8 +81,7 @@ const sourceHashes = new WeakMap<object, string>();
 /** Returns a hash that is the same in every instance of the module. */
 function hashSource(code: unknown): string {
   if (typeof code === 'symbol') return String(code);
-  let sourceHash = sourceHashes.get(code as object);
-  if (sourceHash === undefined) {
+  return getOrAdd(sourceHashes, code as object, () => {
     const source =
       typeof code === 'function'
         ? `${code.name} ${code}`
@@ -92,9 +90,8 @@ function hashSource(code: unknown): string {
               kind === 'code' ? hashSource(part) : kind,
             ),
           );
-    sourceHashes.set(code as object, (sourceHash = hash('sha1', source)));
-  }
-  return sourceHash;
+    return hash('sha1', source);
+  });
 }
 
 function describeOpaque(value: object): string {
