@@ -59,28 +59,16 @@ export class SimulatedDisk implements NodeDisk {
    * ignored.
    */
   #generation = 0;
-  #hasFailedWrite = false;
-  #slowedSyncCount = 0;
-  #outOfSpaceCount = 0;
+  /** Whether a write failed because the disk was full since the node last started. */
+  hasFailedWrite = false;
+  /** The number of syncs that a slow-disk fault delayed. */
+  slowedSyncCount = 0;
+  /** The number of times the node hit a full disk, counted at most once per start. */
+  outOfSpaceCount = 0;
 
   constructor(node: EndpointId, options: SimulatedDiskOptions) {
     this.#node = node;
     this.#options = options;
-  }
-
-  /** Whether a write failed because the disk was full since the node last started. */
-  get hasFailedWrite(): boolean {
-    return this.#hasFailedWrite;
-  }
-
-  /** The number of syncs that a slow-disk fault delayed. */
-  get slowedSyncCount(): number {
-    return this.#slowedSyncCount;
-  }
-
-  /** The number of times the node hit a full disk, counted at most once per start. */
-  get outOfSpaceCount(): number {
-    return this.#outOfSpaceCount;
   }
 
   /**
@@ -111,7 +99,7 @@ export class SimulatedDisk implements NodeDisk {
   /** Returns a store for the node's next start. Stores from earlier starts can no longer write. */
   createStore(): Store {
     const generation = ++this.#generation;
-    this.#hasFailedWrite = false;
+    this.hasFailedWrite = false;
     return {
       open: () => this.#open(),
       write: (batch, done) => this.#write(batch, generation, done),
@@ -163,7 +151,7 @@ export class SimulatedDisk implements NodeDisk {
     const bytes = isNewLog ? Buffer.concat([header, frame]) : frame;
     const syncMs = MIN_SYNC_MS + random.exponential(MEAN_EXTRA_SYNC_MS) + this.#slowdownMs;
     if (this.#fullDiskFaultCount > 0) return this.#failWrite({ bytes, isNewLog }, generation, done);
-    if (this.#slowdownMs > 0) this.#slowedSyncCount++;
+    if (this.#slowdownMs > 0) this.slowedSyncCount++;
     this.#unsynced = { bytes, isNewLog };
     clock.setTimeout(() => {
       if (generation !== this.#generation) return; // The node was killed during the sync.
@@ -182,8 +170,8 @@ export class SimulatedDisk implements NodeDisk {
     done: (problem: string) => void,
   ): void {
     const { clock, random } = this.#options;
-    if (!this.#hasFailedWrite) this.#outOfSpaceCount++;
-    this.#hasFailedWrite = true;
+    if (!this.hasFailedWrite) this.outOfSpaceCount++;
+    this.hasFailedWrite = true;
     if (!isNewLog) this.#synced.push(bytes.subarray(0, random.index(bytes.length + 1)));
     clock.setTimeout(
       () => generation === this.#generation && done('the simulated disk is full'),
