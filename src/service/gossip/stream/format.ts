@@ -85,12 +85,11 @@ export function createPartDecoder(): (part: Buffer) => Json[] | undefined {
   const decoder = new StringDecoder();
   let rest = '';
   return (part) => {
-    const text = decoder.write(part);
-    const end = text.lastIndexOf('\n');
-    const lines = end === -1 ? '' : rest + text.slice(0, end);
-    rest = end === -1 ? rest + text : text.slice(end + 1);
+    const lines = decoder.write(part).split('\n');
+    lines[0] = rest + lines[0];
+    rest = lines.pop()!;
     try {
-      return parseJson(`[${lines.replaceAll('\n', ',')}]`) as Json[];
+      return lines.map((line) => parseJson(line) as Json);
     } catch {
       return undefined;
     }
