@@ -73,8 +73,7 @@ export class LogReader {
     if (!this.#isMap && !this.isReadyMade) return [''];
     const { values } = after as MapLog;
     const registers = values.listChanges(before.values);
-    const toKey = values.index?.layout.toKey;
-    return toKey ? new Set(Array.from(registers, toKey)) : registers;
+    return values.index?.toKeys(registers) ?? registers;
   }
 
   /** Returns `undefined` if a name from `listChanges` is known to have the same value. */

@@ -19,10 +19,14 @@ export class KeyIndex<R> {
     this.#keys = keys;
   }
 
+  /** Returns the keys that the given registers belong to. Reading a key reads all of its registers. */
+  toKeys(registers: Iterable<string>): Set<string> {
+    return new Set(Array.from(registers, this.layout.toKey));
+  }
+
   update(registers: R, changed: Iterable<string>): KeyIndex<R> {
     const changes = new Map<string, true | undefined>();
-    for (const register of changed) {
-      const key = this.layout.toKey(register);
+    for (const key of this.toKeys(changed)) {
       const hasValue = this.layout.get(registers, key) !== undefined;
       if (hasValue !== this.#keys.has(key)) changes.set(key, hasValue || undefined);
     }

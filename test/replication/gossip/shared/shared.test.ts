@@ -2,6 +2,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it, jest } from '@jest/globals';
 import { sharedCounters, sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
+import { counterLayout } from '../../../../src/replication/gossip/crdts/counter-map.ts';
+import { Registers } from '../../../../src/replication/gossip/crdts/registers.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 import { GossipCluster } from '../../../support/gossip/cluster.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
@@ -208,4 +210,16 @@ it('a listing reads nothing of the deleted keys under its prefix', async () => {
   const lookups = spies.flatMap((spy) => spy.mock.calls).length;
   expect(lookups).toBeGreaterThan(0);
   expect(lookups).toBeLessThan(10);
+});
+
+it('a batch of shares reads the count of their key once', () => {
+  const shares = Array.from({ length: 500 }, (_, index) => ({
+    time: 1,
+    by: `n${index}:1`,
+    writes: [[['key', `n${index}:1/0`], 2]],
+  }));
+  const get = jest.fn(counterLayout.get);
+  const registers = Registers.withClock(undefined, { ...counterLayout, get }).appendAll(shares);
+  expect(get).toHaveBeenCalledTimes(1);
+  expect(registers.index!.list(registers, '')).toEqual([['key', 1000]]);
 });
