@@ -5,7 +5,7 @@ const KEY = 'maelstate.map';
 
 /** A map's state is immutable. If it is iterable, that lists `entries` without building the array. */
 export interface MapSnapshot {
-  [KEY]: { version: Json; historyBytes?: number; entries: Json[] } & Partial<Iterable<Json>>;
+  [KEY]: { entries: Json[]; [field: string]: Json } & Partial<Iterable<Json>>;
 }
 
 export const isMapSnapshot = (snapshot: unknown): snapshot is MapSnapshot =>
@@ -33,8 +33,13 @@ export function* splitMapSnapshot(
     texts.push(text);
     characters += text.length;
   }
-  const { version, historyBytes } = state;
-  const rest = { version, historyBytes, entries: texts.map((text) => JSON.parse(text)) };
+  const { version, historyBytes, rarelyReplacedBytes } = state;
+  const rest = {
+    version,
+    historyBytes,
+    rarelyReplacedBytes,
+    entries: texts.map((text) => JSON.parse(text)),
+  };
   yield JSON.stringify({ incarnation, snapshot: { [KEY]: rest } });
 }
 

@@ -1,6 +1,7 @@
 import type { MapEntry } from './registers.ts';
 import { ORIGIN_PATTERN, type ReplicatedLog, type VersionVector } from './replicated-log.ts';
 import { type MapLog, usesClock } from './replicated-values.ts';
+import { type StoredWeights, toStoredWeights } from './weights.ts';
 
 /**
  * A map without its history. A node that lacks a dropped entry gets the state instead.
@@ -9,10 +10,8 @@ import { type MapLog, usesClock } from './replicated-values.ts';
  * Merging an entry extends both, and dropping entries changes neither. Merging a state takes the
  * maximum of both, and a part of a state changes nothing. Equal vectors therefore mean equal values.
  */
-export interface MapState {
+export interface MapState extends StoredWeights {
   version: VersionVector;
-  /** The map's `weights.history`. */
-  historyBytes?: number | undefined;
   /** An entry for each key's winning write, in key order. */
   entries: readonly MapEntry[];
 }
@@ -29,7 +28,7 @@ export function getMapState(log: MapLog): MapState {
   const values = log.values.forgetPartialChange();
   const state = {
     version: log.version(),
-    historyBytes: values.weights.history,
+    ...toStoredWeights(values.weights),
     get entries() {
       return [...values.listEntries()];
     },
@@ -39,9 +38,9 @@ export function getMapState(log: MapLog): MapState {
 
 /** Merges a state. The origins that it doesn't advance keep their entries, which peers may need. */
 export function mergeMapState<L extends MapLog>(log: L, state: MapState): L {
-  const { version, historyBytes = 0, entries } = state;
+  const { version, entries } = state;
   const advanced = Object.entries(version).filter(([origin, count]) => count > log.count(origin));
-  const merged = log.withValues(log.values.mergeEntries(entries, historyBytes));
+  const merged = log.withValues(log.values.mergeEntries(entries, state));
   return merged.dropThrough(Object.fromEntries(advanced));
 }
 
@@ -50,10 +49,10 @@ export function mergeMapState<L extends MapLog>(log: L, state: MapState): L {
  * the entries that it counts, so nothing would ever repair a damaged one from a disk or a peer.
  */
 export function isMapState(value: unknown): value is MapState {
-  const { version, historyBytes = 0, entries } = Object(value) as Partial<MapState>;
+  const { version, historyBytes = 0, rarelyReplacedBytes = 0, entries } = Object(value) as MapState;
   return (
     isVersionVector(version) &&
-    Number.isFinite(historyBytes) &&
+    [historyBytes, rarelyReplacedBytes].every(Number.isFinite) &&
     Array.isArray(entries) &&
     // A map that has dropped entries has a key, or lists a placeholder if all keys have expired.
     entries.length > 0 &&

@@ -6,13 +6,24 @@ export interface Weights {
   current: number;
   /** All writes that have been replaced, or that lost on arrival. It only grows. */
   replaced: number;
-  /**
-   * All entries, including dropped ones. A map's state carries this number, so it survives a restart.
-   */
+  /** All entries, including dropped ones. A state carries this and the next number. */
   history: number;
+  /** The replaced writes among them, or `undefined` from the time that a map is often overwritten. */
+  rarelyReplaced: number | undefined;
 }
 
-export const NO_WEIGHTS: Weights = { current: 0, replaced: 0, history: 0 };
+/** The weights that survive a restart, as a map's state carries them. */
+export interface StoredWeights {
+  historyBytes?: number | undefined;
+  rarelyReplacedBytes?: number | undefined;
+}
+
+export const toStoredWeights = ({ history, rarelyReplaced }: Weights) => ({
+  historyBytes: history,
+  ...(rarelyReplaced !== undefined && { rarelyReplacedBytes: rarelyReplaced }),
+});
+
+export const NO_WEIGHTS: Weights = { current: 0, replaced: 0, history: 0, rarelyReplaced: 0 };
 
 /** The approximate memory of a register and its log entry, apart from the key and the value. */
 const WRITE_BYTES = 440;

@@ -3,6 +3,7 @@ import { getMapState, hasDroppedEntries } from '../crdts/map-state.ts';
 import { getOldestMs, Registers } from '../crdts/registers.ts';
 import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
 import { dropsHistory, type MapLog, type ReplicatedValue } from '../crdts/replicated-values.ts';
+import { type StoredWeights, toStoredWeights } from '../crdts/weights.ts';
 
 /** The functions with which a service stores a log outside its node. A built file has its own classes. */
 export interface LogExport {
@@ -10,7 +11,7 @@ export interface LogExport {
   valueType: 'map' | 'counter' | 'set';
   /** Returns a map's winning writes, or the ranges of any other log. */
   toCheckpoint(log: ReplicatedLog): {
-    map?: { historyBytes: number; nextExpiryMs: number | null };
+    map?: StoredWeights & { nextExpiryMs: number | null };
     items: Iterable<unknown>;
   };
   /** Returns the time of the oldest write. Set if a checkpoint omits deleted, replaced, and expired values. */
@@ -33,14 +34,13 @@ export function createLogExport(value: ReplicatedValue<any, any>): LogExport {
     valueType: isMap ? 'map' : value.nothing instanceof CounterLog ? 'counter' : 'set',
     toCheckpoint(log) {
       if (!erases && !hasDroppedEntries(log)) return { items: listRanges(log) };
-      const state = getMapState(log as MapLog);
-      const { nextExpiryMs } = (log as MapLog).values;
+      const { nextExpiryMs, weights } = (log as MapLog).values;
       return {
         map: {
-          historyBytes: state.historyBytes ?? 0,
+          ...toStoredWeights(weights),
           nextExpiryMs: nextExpiryMs === Infinity ? null : nextExpiryMs,
         },
-        items: state as unknown as Iterable<unknown>,
+        items: getMapState(log as MapLog) as unknown as Iterable<unknown>,
       };
     },
     getOldestMs: erases ? getOldestMs : undefined,

@@ -3,6 +3,7 @@ import { List } from '../../collections/list.ts';
 import { isSingleWrite } from '../crdts/map-state.ts';
 import { covers, type ReplicatedLog, type VersionVector } from '../crdts/replicated-log.ts';
 import { expires, usesClock } from '../crdts/replicated-values.ts';
+import type { StoredWeights } from '../crdts/weights.ts';
 import type { MapStatus, StatePart } from '../protocol/messages.ts';
 import { computeGossipTiming } from '../protocol/timing.ts';
 
@@ -10,11 +11,10 @@ import { computeGossipTiming } from '../protocol/timing.ts';
  * The state that a node is receiving. It stages one at a time, because each can need as much memory as
  * the map. The state stays until the synced log covers its version, or another state replaces it.
  */
-export interface StagedState {
+export interface StagedState extends StoredWeights {
   id: string;
   src: EndpointId;
   version: VersionVector;
-  historyBytes: number | undefined;
   total: number;
   /** The entries that have arrived, or `undefined` if the state is merged and awaits its sync. */
   entries: List<Json> | undefined;
@@ -67,7 +67,7 @@ function omitKnownValue(log: ReplicatedLog, entry: Json): Json {
 export function stagePart(context: Stager, src: EndpointId, part: StatePart) {
   const { staged, log, now } = context;
   if (!usesClock(log) || isBusy(context, src)) return undefined;
-  const { id, first, total, version, historyBytes } = part;
+  const { id, first, total, version } = part;
   // A map whose keys expire has room for a second copy, and may forget a key before the merge.
   const entries = expires(log)
     ? part.entries
@@ -78,6 +78,6 @@ export function stagePart(context: Stager, src: EndpointId, part: StatePart) {
     return { ...staged, entries: staged.entries.appendAll(entries), progressedAt };
   }
   if (first > 0 || !version || covers(log, version)) return undefined;
-  const state = { id, src, version, historyBytes, total, entries: List.of(entries) };
-  return { ...state, progressedAt, isRepeated: staged?.src === src };
+  const isRepeated = staged?.src === src;
+  return { ...part, src, version, entries: List.of(entries), progressedAt, isRepeated };
 }

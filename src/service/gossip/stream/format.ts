@@ -4,6 +4,7 @@ import { parseJson, stringifyExact } from '../../../node/wire/json/exact-json.ts
 import type { Json } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { EntryRange } from '../../../replication/gossip/crdts/replicated-log.ts';
+import type { StoredWeights } from '../../../replication/gossip/crdts/weights.ts';
 
 /*
  * The messages of a stream, by subject:
@@ -40,7 +41,7 @@ export interface Checkpoint extends Header {
   through: number;
   parts: { id: string; first: number; count: number; bytes: number };
   /** Set if the parts hold a map's state. `nextExpiryMs` is `null` if no key expires. */
-  map?: { historyBytes: number; nextExpiryMs: number | null } | undefined;
+  map?: (StoredWeights & { nextExpiryMs: number | null }) | undefined;
 }
 
 export function encodeMessage(owner: Owner, fields: object): string {

@@ -135,7 +135,7 @@ export class StreamReader {
       if (isMerged()) break;
     }
     if (!isMerged()) {
-      const mapState = map && { version, historyBytes: map.historyBytes, entries: items };
+      const mapState = map && { ...map, version, entries: items };
       this.#node.merge(
         mapState ? { state: mapState as MapState } : { ranges: items as EntryRange[] },
       );

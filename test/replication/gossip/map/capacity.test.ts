@@ -42,9 +42,10 @@ function startCluster(value: ReplicatedValue<any, any> = map) {
     overwrite(count: number, length?: number) {
       for (let index = 0; index < count; index++) putText('busy', length);
     },
-    fill() {
+    getLogBytes: () => cluster.getStatus(writer).logBytes,
+    fill(length?: number) {
       let count = 0;
-      while (putText(count)) count++;
+      while (putText(count, length)) count++;
       return count;
     },
     restart: () => cluster.start(writer),
@@ -121,6 +122,7 @@ it('a full map stays full, and accepts the same overwrites, after a restart or a
     }
     disrupted[event]();
     const probe = (cluster: typeof steady) => [cluster.putText('new'), cluster.putText(0)];
+    if (event === 'restart') expect(disrupted.getLogBytes()).toBe(steady.getLogBytes());
     expect(probe(disrupted)).toEqual(probe(steady));
   });
   const examples = [
@@ -128,3 +130,15 @@ it('a full map stays full, and accepts the same overwrites, after a restart or a
   ] as any;
   fc.assert(property, { numRuns: runs(12, 300), examples });
 });
+
+it.each([2.5, 4, 5])(
+  'an often overwritten map that grows in steps of %d percent accepts overwrites when it is full',
+  (percent) => {
+    const cluster = startCluster();
+    cluster.overwrite(40);
+    cluster.restart();
+    cluster.fill(percent * PERCENT_LENGTH);
+    cluster.restart();
+    expect([cluster.putText('new'), cluster.putText('busy')]).toEqual([false, true]);
+  },
+);
