@@ -60,9 +60,9 @@ export function createActorStorage(
     needsMigration: (actor: PersistedActor, charts: Charts | undefined) =>
       needsEagerMigration(actor, { name, machine, module, charts }),
     createHandler: (backend: ActorBackend) => {
-      const { unknownKeys, warnings } = findMachineMistakes(machine);
       if (!backend.shard?.index)
-        for (const warning of [...unknownKeys, ...warnings]) backend.log(warning, 'warning');
+        for (const warning of findMachineMistakes(machine).warnings)
+          backend.log(warning, 'warning');
       return new ActorRequestHandler(settings, backend);
     },
     /** Serializes a history entry, with hidden fields redacted. */
