@@ -25,13 +25,11 @@ type Contents = { states: AnyStateNode[]; parts: MachinePart[] };
 interface MachineMistakes {
   /** Code that doesn't run, or whose result is lost. Neither a node nor an actor service starts with any. */
   errors: readonly string[];
-  /** Keys that are misspelled, or that hold the author's own data. A node doesn't start with any. */
-  unknownKeys: readonly string[];
   /** Code that runs, but probably not as intended. */
   warnings: readonly string[];
 }
 
-const ERROR_CHECKS = [findMissingNames, findUndefinedActions, findWrongKeys, findAsyncCallbacks];
+const ERROR_CHECKS = [findMissingNames, findUndefinedActions, findUnknownKeys, findAsyncCallbacks];
 
 const mistakesByRoot = new WeakMap<AnyStateMachine, MachineMistakes>();
 /** The roots of simulated nodes are separate machines, but they can have the same children. */
@@ -43,11 +41,7 @@ export function findMachineMistakes(root: AnyStateMachine): MachineMistakes {
   if (!mistakes) {
     const all = listMachines(root, (machine) => analyze(machine).parts).map(analyze);
     const collect = (kind: keyof MachineMistakes) => [...new Set(all.flatMap((one) => one[kind]))];
-    mistakes = {
-      errors: collect('errors'),
-      unknownKeys: collect('unknownKeys'),
-      warnings: collect('warnings'),
-    };
+    mistakes = { errors: collect('errors'), warnings: collect('warnings') };
     mistakesByRoot.set(root, mistakes);
   }
   return mistakes;
@@ -57,9 +51,7 @@ function analyze(machine: AnyStateMachine) {
   if (!analyses.has(machine)) {
     const contents = { states: listStates(machine.root), parts: listParts(machine) };
     const errors = ERROR_CHECKS.flatMap((check) => check(contents));
-    const unknownKeys = findIgnoredKeys(contents, false);
-    const warnings = findOneShotTimers(contents);
-    analyses.set(machine, { parts: contents.parts, errors, unknownKeys, warnings });
+    analyses.set(machine, { parts: contents.parts, errors, warnings: findOneShotTimers(contents) });
   }
   return analyses.get(machine)!;
 }
@@ -87,18 +79,13 @@ function findUndefinedActions({ states }: Contents): string[] {
     );
 }
 
-function findWrongKeys(contents: Contents): string[] {
-  return findIgnoredKeys(contents, true);
-}
-
-function findIgnoredKeys({ states }: Contents, areMistakes: boolean): string[] {
+function findUnknownKeys({ states }: Contents): string[] {
   const places = { state: '', transition: 'a transition of ', invocation: 'an invocation of ' };
   return states.flatMap((state) =>
-    listUnknownKeys(state).flatMap(({ owner, key, replacement, isMistake }) => {
-      if (isMistake !== areMistakes) return [];
+    listUnknownKeys(state).map(({ owner, key, replacement }) => {
       const advice = replacement
         ? `Rename "${key}" to "${replacement}"`
-        : 'Correct, move, or remove it';
+        : 'Correct, move, or remove it. Put your own data in "meta"';
       return `XState 5 ignores the key ${quote(key)} in ${places[owner]}${describeLocation(state)}. ${advice}.`;
     }),
   );

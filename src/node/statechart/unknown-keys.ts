@@ -11,8 +11,6 @@ export interface UnknownKey {
   key: string;
   /** The key that the author probably meant. */
   replacement: string | undefined;
-  /** Whether the key is a known mistake. Any other key can hold the author's own data. */
-  isMistake: boolean;
 }
 
 // These are records, so that a key that XState adds becomes a compile error.
@@ -76,9 +74,6 @@ const REPLACEMENTS: Record<UnknownKey['owner'], Record<string, string>> = {
   invocation: { data: 'input' },
 };
 
-/** Keys of XState 4 that take more than a new name. */
-const REMOVED_KEYS = new Set(['activities', 'autoForward', 'in', 'internal']);
-
 /** Returns the ignored keys of a state, its invocations, and their transitions. */
 export function listUnknownKeys({ config, parent }: AnyStateNode): UnknownKey[] {
   const invocations = [config.invoke ?? []].flat();
@@ -102,10 +97,7 @@ function findInConfig(owner: UnknownKey['owner'], config: unknown): UnknownKey[]
   if (typeof config !== 'object' || config === null) return [];
   return Object.entries(config)
     .filter(([key, value]) => !(key in KNOWN_KEYS[owner]) && !isHarmless(key, value))
-    .map(([key]) => {
-      const replacement = REPLACEMENTS[owner][key];
-      return { owner, key, replacement, isMistake: Boolean(replacement) || REMOVED_KEYS.has(key) };
-    });
+    .map(([key]) => ({ owner, key, replacement: REPLACEMENTS[owner][key] }));
 }
 
 /** XState 4's `internal: true` is the default in XState 5. */

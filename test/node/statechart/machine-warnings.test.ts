@@ -94,6 +94,8 @@ it('cond gets a warning in every kind of transition', () => {
 it.each([
   ['Rename "cond" to "guard"', { cond: () => false }],
   ['ignores the key "in"', { in: '#paid' }],
+  ['ignores the key "gaurd" in a transition of state "open"', { gaurd: () => false }],
+  ['Put your own data in "meta"', { label: 'Pay' }],
   ['Action "typo" is not implemented', { actions: 'typo' }],
   ['async function is used as a guard', { guard: async () => false }],
 ])('an actor service does not start with the mistake: %s', async (text, pay) => {
@@ -102,10 +104,10 @@ it.each([
   await expect(serve(machine, { log() {} })).rejects.toThrow(text);
 });
 
-it('an actor service runs a machine with its own keys, and warns once', async () => {
-  const orders = startActors(define({ label: 'Open', on: { pay: { actions: () => {} } } }));
+it('a service warns once, however many actors it runs', async () => {
+  const orders = startActors(define({ after: { 5: 'open' }, on: { pay: { actions: () => {} } } }));
   for (const id of ['1', '2']) await orders.send(id, { type: 'pay' });
-  expect(orders.logs.filter((line) => line.includes('"label"'))).toHaveLength(1);
+  expect(orders.logs.filter((line) => line.includes('fires only once'))).toHaveLength(1);
 });
 
 it('reports undefined in a list of actions wherever it is, but not an omitted list', () => {
@@ -154,9 +156,11 @@ it("accepts the keys that Stately's tools write", () => {
     predictableActionArguments: true,
     preserveActionOrder: true,
   };
-  expect(getMachineWarnings(createMachine({ ...root, initial: 'open', states: { open } }))).toEqual(
-    [],
-  );
+  const machine = xstate
+    .setup({})
+    .createMachine({ ...root, initial: 'open', states: { open } } as any);
+  expect(getMachineWarnings(machine)).toEqual([]);
+  expect(() => startActors(machine)).not.toThrow();
 });
 
 it('warns about a timer that returns to its state exactly if XState fires it only once', () => {
