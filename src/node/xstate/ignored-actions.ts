@@ -1,4 +1,4 @@
-import type { AnyActor } from 'xstate';
+import type { AnyActor, AnyStateMachine } from 'xstate';
 import { quote } from '../wire/quote.ts';
 import { isStateMachine } from './internals.ts';
 import { getImplementations, getInterpreterScope } from './interpreter-internals.ts';
@@ -14,27 +14,33 @@ export function refuseIgnoredActions(actor: AnyActor): void {
   const { actionExecutor: execute } = scope;
   scope.actionExecutor = (action) => {
     const { exec, type } = action;
-    if (!exec) {
-      throw new TypeError(
-        `Action ${quote(type)} in machine "${logic.id}" is not implemented. Correct the name, or define it in setup({ actions }).`,
-      );
-    }
+    if (!exec) throw createMissingActionError(type, logic);
     if (type?.startsWith('xstate.')) return execute(action);
-    action.exec = (info, params) => {
-      const result: unknown = exec.call(action, info, params);
-      const creator = getCreatorName(Array.isArray(result) ? result[0] : result);
-      if (creator === undefined) return;
-      const { actions } = getImplementations(logic);
-      const name = Object.keys(actions).find((key) => actions[key] === exec);
-      const subject = name
-        ? `Action ${quote(name)}`
-        : `An inline action for ${quote(info.event.type)}`;
-      throw new TypeError(
-        `${subject} in machine "${logic.id}" returns ${creator}(…), which never runs. Use ${creator}(…) itself as the action, or use enqueueActions.`,
-      );
-    };
+    action.exec = (info, params) =>
+      assertNoReturnedAction(exec.call(action, info, params), () => {
+        const { actions } = getImplementations(logic);
+        const name = Object.keys(actions).find((key) => actions[key] === exec);
+        const subject = name
+          ? `Action ${quote(name)}`
+          : `An inline action for ${quote(info.event.type)}`;
+        return `${subject} in machine "${logic.id}"`;
+      });
     execute(action);
   };
+}
+
+export const createMissingActionError = (name: string | undefined, { id }: AnyStateMachine) =>
+  new TypeError(
+    `Action ${quote(name)} in machine "${id}" is not implemented. Correct the name, or define it in setup({ actions }).`,
+  );
+
+/** @throws TypeError if the result of a custom action is a built-in action, or a list of them */
+export function assertNoReturnedAction(result: unknown, describeAction: () => string): void {
+  const creator = getCreatorName(Array.isArray(result) ? result[0] : result);
+  if (creator === undefined) return;
+  throw new TypeError(
+    `${describeAction()} returns ${creator}(…), which never runs. Use ${creator}(…) itself as the action, or use enqueueActions.`,
+  );
 }
 
 function getCreatorName(value: unknown): string | undefined {

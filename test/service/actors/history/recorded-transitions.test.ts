@@ -39,14 +39,16 @@ test('the digest and the transition positions of a stored entry never change', a
   // The digest covers source code, which the test's compiler could reformat. A bound function has none.
   const guards = { no: Boolean.bind(undefined, false) };
   const actors = { pay: fromPromise(() => new Promise(() => {})) };
-  const fixture = new ActorHostFixture(createMachine(config as never, { guards, actors }));
+  const implementations = { guards, actors, actions: { note: () => {} } };
+  const fixture = new ActorHostFixture(createMachine(config as never, implementations));
   await fixture.start('a');
   await fixture.send('a', { type: 'admin.ignored' });
   await fixture.send('a', { type: 'pay' });
   await fixture.pass(5);
   await fixture.send('a', { type: 'cancel' });
-  expect(fixture.changes.map(({ happened = '' }) => JSON.parse(happened))).toMatchObject(
-    [[2], [6, 4], [9], [0]].map((taken) => ({ digest: 'z1xdz3pp', taken })),
+  // The third write only completes the action.
+  expect(fixture.changes.map(({ happened }) => happened && JSON.parse(happened))).toMatchObject(
+    [[2], [6, 4], undefined, [9], [0]].map((taken) => taken && { digest: 'z1xdz3pp', taken }),
   );
 });
 

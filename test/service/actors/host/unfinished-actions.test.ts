@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import { createMachine, enqueueActions, fromPromise } from 'xstate';
+import { assign, createMachine, enqueueActions, fromPromise } from 'xstate';
 import { ActorHostFixture, createDeferred } from '../../../support/actors/actor-host-fixture.ts';
 
 const hang = () => new Promise(() => {});
@@ -24,6 +24,39 @@ test('an event whose step enqueues an inline function is rejected', async () => 
   const orders = new ActorHostFixture(createMachine({ on: { pay } }));
   await expect(orders.send('1', { type: 'pay' })).rejects.toThrow('Name it in setup');
   expect([orders.disk.size, mail.mock.calls]).toEqual([0, []]);
+});
+
+test.each<[string, (args: any) => unknown]>([
+  ['Action "typo" in machine "m" is not', ({ enqueue }) => enqueue('typo')],
+  ['Action "typo" in machine "m" is not', ({ enqueue }) => enqueue({ type: 'typo', params: 1 })],
+  ['Action "xstate.typo" in machine "m" is not', ({ enqueue }) => enqueue('xstate.typo')],
+  ["Guard 'typo' is not", ({ check }) => check('typo')],
+])(
+  'a step that uses an unknown name is rejected in any machine: %s (%#)',
+  async (text, collect) => {
+    const actions = enqueueActions(collect);
+    const src = createMachine({ id: 'm', entry: actions });
+    for (const config of [
+      { id: 'm', entry: actions, on: { pay: {} } },
+      { id: 'm', on: { pay: { actions } } },
+      { initial: 'open', states: { open: { on: { pay: 'paid' } }, paid: { invoke: { src } } } },
+    ]) {
+      const orders = new ActorHostFixture(createMachine(config as never));
+      await expect(orders.send('1', { type: 'pay' })).rejects.toThrow(text);
+      expect(orders.disk.size).toBe(0);
+    }
+  },
+);
+
+test('an action that returns a built-in action fails its machine', async () => {
+  const actions = { store: () => assign({ isPaid: true }) };
+  const machine = createMachine({ on: { pay: { actions: 'store' } } }, { actions });
+  const orders = new ActorHostFixture(machine);
+  await orders.send('1', { type: 'pay' });
+  expect(orders.view('1')).toMatchObject({
+    status: 'error',
+    error: expect.stringContaining('machine.actions.store returns assign(…)'),
+  });
 });
 
 class Money {
