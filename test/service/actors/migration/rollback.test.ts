@@ -1,6 +1,10 @@
 import { expect, jest, test } from '@jest/globals';
 import { assign, createMachine, fromPromise, raise, spawnChild } from 'xstate';
-import type { MachineModule, Migrate } from '../../../../src/service/actors/api/machine-module.ts';
+import type {
+  MachineModule,
+  Migrate,
+  Renamed,
+} from '../../../../src/service/actors/api/machine-module.ts';
 import { planMigration } from '../../../../src/service/actors/migration/plan-migration.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
@@ -143,4 +147,150 @@ test('a rollback keeps a child and a pending event whose names another was merge
   await deployOrder(fixture, create('email', 'fax'));
   await fixture.pass(9);
   expect(calls).toEqual(['email child', 'email child', 'email child', 'email event']);
+});
+
+/** Each state is given by its name, and the event that leads to it is its meaning. */
+const createStages = (stages: Record<string, string>, version?: string) =>
+  createOrder({
+    version,
+    initial: 'cart',
+    states: {
+      cart: { on: stages },
+      ...Object.fromEntries(Object.values(stages).map((name) => [name, {}])),
+    },
+  });
+const original = { pack: 'packing', pick: 'picking' };
+const shifted = { pack: 'picking', pick: 'boxing' };
+const shift = { packing: 'picking', picking: 'boxing' };
+
+test('a rollback to a discarded version waits if a state name was reused', async () => {
+  const reversed = { picking: 'packing', boxing: 'picking' };
+  const fixture = new ActorHostFixture(createStages(original));
+  const list = (...ids: string[]) =>
+    ids.map((id) => `${fixture.view(id).status} ${fixture.view(id).value}`);
+  await deployOrder(fixture, createStages(shifted), { renamed: shift });
+  for (const type of ['pack', 'pick']) await fixture.send(type, { type });
+  await fixture.start('idle');
+
+  const { waits } = await deployOrder(fixture, createStages(original));
+  expect(list('pack', 'pick', 'idle')).toEqual([
+    'waiting picking',
+    'waiting boxing',
+    'active cart',
+  ]);
+  expect(waits.map(({ what }) => /\{ (.*) \}.*to itself/.exec(what)?.[1]).toSorted()).toEqual([
+    "'boxing': 'picking'",
+    "'picking': 'packing'",
+  ]);
+  await fixture.send('new', { type: 'pick' });
+
+  // The entries spare the actor that started after the rollback, even once its version is discarded.
+  await deployOrder(fixture, createStages(original), { renamed: reversed });
+  await fixture.send('idle', { type: 'pack' });
+  for (const extra of ['a', 'b']) {
+    expect(list('pack', 'pick', 'new')).toEqual([
+      'active packing',
+      'active picking',
+      'active picking',
+    ]);
+    await deployOrder(fixture, createStages({ ...original, extra }), { renamed: reversed });
+  }
+});
+
+test.each<[string, MachineModule]>([
+  [
+    'packing',
+    { migrate: { 2: ({ value }) => ({ renamed: value === 'picking' ? 'packing' : 'picking' }) } },
+  ],
+  ['picking', { renamed: { packing: 'packing', picking: 'picking' } }],
+])('a version that drops a swap waits until it confirms the state %s', async (value, module) => {
+  const fixture = new ActorHostFixture(createStages(original));
+  const renamed = { packing: 'picking', picking: 'packing' };
+  await deployOrder(fixture, createStages({ pack: 'picking', pick: 'packing' }), { renamed });
+  await fixture.send('1', { type: 'pack' });
+  await deployOrder(fixture, createStages(original));
+  expect(fixture.view('1').status).toBe('waiting');
+  await deployOrder(fixture, createStages(original, '2'), module);
+  expect(fixture.view('1')).toMatchObject({ status: 'active', value });
+});
+
+test.each<[string, Record<string, string>, Renamed, string]>([
+  ['reverses the entries', original, { picking: 'packing', boxing: 'picking' }, 'packing'],
+  ['only drops the entries', shifted, {}, 'picking'],
+  [
+    'gives the free name to another state',
+    { ...shifted, pick: 'packing' },
+    { boxing: 'packing' },
+    'picking',
+  ],
+  ['adds the old name and keeps the entries', { ...shifted, wrap: 'packing' }, shift, 'picking'],
+  [
+    'adds the old name and confirms the new one',
+    { ...shifted, wrap: 'packing' },
+    { picking: 'picking' },
+    'picking',
+  ],
+])(
+  'an actor in a state with a reused name continues if a deployment %s',
+  async (_, stages, renamed, value) => {
+    const fixture = new ActorHostFixture(createStages(original));
+    await deployOrder(fixture, createStages(shifted), { renamed: shift });
+    await fixture.send('1', { type: 'pack' });
+    await deployOrder(fixture, createStages(stages), { renamed });
+    expect(fixture.view('1')).toMatchObject({ status: 'active', value });
+  },
+);
+
+test('an actor that started after an unconfirmed rollback waits if the later version returns', async () => {
+  const fixture = new ActorHostFixture(createStages(original));
+  await deployOrder(fixture, createStages(shifted), { renamed: shift });
+  await fixture.send('old', { type: 'pack' });
+  await deployOrder(fixture, createStages(original));
+  await fixture.send('new', { type: 'pick' });
+  await deployOrder(fixture, createStages(shifted), { renamed: shift });
+  expect(['old', 'new'].map((id) => fixture.view(id).status)).toEqual(['active', 'waiting']);
+  await deployOrder(fixture, createStages(original), {
+    renamed: { picking: 'packing', boxing: 'picking' },
+  });
+  await deployOrder(fixture, createStages(shifted), { renamed: shift });
+  expect(['old', 'new'].map((id) => fixture.view(id).value)).toEqual(['picking', 'boxing']);
+});
+
+test("a rollback to a discarded version waits if a new state took a renamed state's name", async () => {
+  const fixture = new ActorHostFixture(createStages(original));
+  const stages = { ...original, pick: 'boxing', choose: 'picking' };
+  await deployOrder(fixture, createStages(stages), { renamed: { picking: 'boxing' } });
+  await fixture.send('1', { type: 'choose' });
+  await deployOrder(fixture, createStages(original));
+  expect(fixture.view('1').status).toBe('waiting');
+  await deployOrder(fixture, createStages(original), { renamed: { picking: 'cart' } });
+  expect(fixture.view('1')).toMatchObject({ status: 'active', value: 'cart' });
+});
+
+test.each<[string, (name: string) => object]>([
+  ['actors', (name) => ({ entry: spawnChild(name) })],
+  ['events', (name) => ({ entry: raise({ type: name }, { delay: 9 }) })],
+])('a rollback to a discarded version waits for a reused name in %s', async (kind, begin) => {
+  const calls: string[] = [];
+  const create = (email: string, fax: string) => {
+    const on = { [email]: { actions: 'email' }, [fax]: { actions: 'fax' } };
+    const actions = { email: () => void calls.push('email'), fax: () => void calls.push('fax') };
+    const toLogic = (call: () => void) => fromPromise(() => (call(), hang()));
+    const actors = { [email]: toLogic(actions.email), [fax]: toLogic(actions.fax) };
+    return createOrder({ ...begin(email), on }, { actions, actors });
+  };
+  const [a, b, c] = ['a', 'b', 'c'].map((name) => `${kind}.${name}`) as [string, string, string];
+  const fixture = new ActorHostFixture(create('a', 'b'));
+  await deployOrder(fixture, create('b', 'c'), { renamed: { [a]: b, [b]: c } });
+  await fixture.start('1');
+  calls.length = 0;
+  const { waits } = await deployOrder(fixture, create('a', 'b'));
+  await fixture.pass(9);
+  expect([calls, waits.map(({ what }) => what)]).toEqual([
+    [],
+    [expect.stringContaining(`{ '${b}': '${a}' }`)],
+  ]);
+  await deployOrder(fixture, create('a', 'b'), { renamed: { [b]: a, [c]: b } });
+  await fixture.pass(9);
+  expect(calls).toEqual(['email']);
 });

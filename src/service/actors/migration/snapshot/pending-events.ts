@@ -10,6 +10,7 @@ import {
   type MachineChange,
   MigrationMismatchError,
 } from '../versions/machine-change.ts';
+import { UNCONFIRMED } from '../versions/reused-names.ts';
 import { getMachineOutline } from '../outline/machine-outline.ts';
 import { handlesEvent } from '../outline/names.ts';
 
@@ -39,6 +40,8 @@ function migrateEventType(
   if (newName === null) return null;
   const prefix = `${nextPrefix}events.`;
   const newType = newName.startsWith(prefix) ? newName.slice(prefix.length) : type;
+  const requirement = `handles the pending event "${type}"`;
+  if (newName.endsWith(UNCONFIRMED)) return new MigrationMismatchError(name, requirement);
   if ((isMapped || newType !== type) && handlesEvent(next, newType)) return newType;
 
   // If a stored outline doesn't list its events, assume that the event mattered.
@@ -48,11 +51,7 @@ function migrateEventType(
   const candidates = added
     .filter((eventType) => !isWildcard(eventType))
     .map((eventType) => prefix + eventType);
-  return new MigrationMismatchError(
-    name,
-    `handles the pending event "${type}"`,
-    old.events && candidates,
-  );
+  return new MigrationMismatchError(name, requirement, old.events && candidates);
 }
 
 /** Returns the changes of all child machines in `setup({ actors })`, at any depth. */

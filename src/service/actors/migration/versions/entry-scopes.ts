@@ -35,6 +35,10 @@ export interface ParsedVersion {
   renamed: Renamed;
   added: Renamed;
   isMarker: boolean;
+  /** See `findReusedNames`. */
+  reused: ReadonlyMap<string, string | null>;
+  /** Whether the next version has entries for reused names, which don't apply to this one. */
+  skipsEntries?: true;
 }
 
 /**

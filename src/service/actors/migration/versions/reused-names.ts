@@ -1,0 +1,37 @@
+import { applyRenames } from '../outline/names.ts';
+import type { ParsedVersion } from './entry-scopes.ts';
+import { findState, isWithin } from './merged-states.ts';
+
+/*
+ * A rollback to a discarded version looks like a new version that drops entries of `renamed`. After
+ * `{ packing: 'picking', picking: 'boxing' }`, such a version can give `picking` either meaning.
+ */
+
+/** Ends the likely new name of an element that needs an entry. No machine has such a name. */
+export const UNCONFIRMED = '\0';
+
+/** If a name may have regained an earlier meaning, returns the likely new name of each name involved. */
+export function findReusedNames(version: Omit<ParsedVersion, 'reused' | 'isMarker'>) {
+  const { previous, outline, renamed, added } = version;
+  const had = (name: string) => previous && findState(previous.outline, name);
+  const has = (name: string) => findState(outline, name);
+  const isUnmapped = (name: string) =>
+    !Object.hasOwn(renamed, name) && applyRenames(added, name) === name;
+  const dropped = Object.entries(previous?.renamed ?? {}).flatMap(([old, next]) => {
+    const isTaken = Object.entries(added).some(([name, to]) => to === old && name !== next);
+    if (next === null || isWithin(old, next) || isWithin(next, old)) return [];
+    return has(old) && !Object.hasOwn(renamed, old) && !isTaken ? { old, next } : [];
+  });
+  // The old name is back, the new name is gone, or the entry continues a cycle or an undone entry.
+  const isUndone = ({ old, next }: (typeof dropped)[number], seen: string[]): boolean =>
+    !had(old) ||
+    (had(next) && !has(next) && isUnmapped(next)) ||
+    seen.includes(old) ||
+    dropped.some((entry) => entry.next === old && isUndone(entry, [...seen, old]));
+  const undone = dropped.filter((entry) => isUndone(entry, []));
+  const inverse = Object.fromEntries(undone.map(({ old, next }) => [next, old]));
+  const names = undone
+    .flatMap(({ old, next }) => [old, next])
+    .filter((name) => had(name) && isUnmapped(name));
+  return new Map(names.some(has) ? names.map((name) => [name, applyRenames(inverse, name)]) : []);
+}
