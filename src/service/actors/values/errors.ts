@@ -3,6 +3,7 @@ import {
   type ErrorClassId,
   findErrorPrototype,
   getKnownErrorPrototype,
+  hasLineage,
   isPrivateNodeError,
   registerErrorPrototype,
 } from './error-classes.ts';
@@ -90,8 +91,7 @@ function findPrivateStateGetters(error: Error): string[] {
  * Gives a blank `Error` the class and the properties in a record. The caller creates the error first, because the
  * record can refer back to it.
  *
- * @param isStored `false` for an error in a request, which can name any class. It becomes an instance of the nearest
- *   class that is known without a heap scan, and is stored as one, so that it causes no scan later either.
+ * @param isStored `false` for an error in a request, which can name any class
  */
 export function restoreError(error: Error, record: unknown, isStored = true): Error {
   if (!isPlainObject(record)) throw new TypeError('Invalid error record');
@@ -102,22 +102,18 @@ export function restoreError(error: Error, record: unknown, isStored = true): Er
       defineOwnProperty(error, key, fields[key], key !== 'message');
     return error;
   }
-  const { lineage, sourceLength, kinds } = metadata as Metadata;
+  const { lineage, sourceLength, kinds, isClaimed } = metadata as Metadata;
   if (typeof lineage !== 'string' || lineage.length > MAX_LINEAGE_LENGTH) {
     throw new TypeError('Invalid error class');
   }
-  const id = { lineage, sourceLength };
+  const id = { lineage, sourceLength: Number(sourceLength) };
   storedClasses.set(error, id);
   if (isPrivateNodeError(id, fields['stack']))
     Object.setPrototypeOf(
       error,
       getKnownErrorPrototype(id) ?? createSubstitutePrototype(id, fields['code']),
     );
-  else {
-    if (lineage.split('<', MAX_LINEAGE_CLASSES + 1).length <= MAX_LINEAGE_CLASSES)
-      Object.setPrototypeOf(error, findErrorPrototype(id, isStored));
-    if (!isStored) storedClasses.delete(error);
-  }
+  else setNearestClass(error, isStored && !isClaimed ? id : { ...id, isClaimed: true });
   delete error.stack;
   const inherited: string[] = [];
   for (const [field, value] of Object.entries(fields)) {
@@ -130,6 +126,33 @@ export function restoreError(error: Error, record: unknown, isStored = true): Er
     if (!inheritsValue(error, key, fields[key])) defineOwnProperty(error, key, fields[key], false);
   }
   return error;
+}
+
+function setNearestClass(error: object, id: ErrorClassId): void {
+  storedClasses.set(error, id);
+  if (id.lineage.split('<', MAX_LINEAGE_CLASSES + 1).length > MAX_LINEAGE_CLASSES) return;
+  const prototype = findErrorPrototype(id);
+  if (!Reflect.setPrototypeOf(error, prototype) || !id.isClaimed) return;
+  if (hasLineage(prototype, id)) storedClasses.delete(error);
+  else watchInstanceof();
+}
+
+let isWatchingInstanceof = false;
+
+/** Without a heap scan, only `instanceof` itself reveals a class that a module doesn't export. */
+function watchInstanceof(): void {
+  if (isWatchingInstanceof) return;
+  isWatchingInstanceof = true;
+  const original = Error[Symbol.hasInstance];
+  function value(this: ErrorConstructor, candidate: object): boolean {
+    const id = storedClasses.get(candidate);
+    if (id?.isClaimed && original.call(Error, this.prototype)) {
+      registerErrorPrototype(this.prototype);
+      setNearestClass(candidate, id);
+    }
+    return original.call(this, candidate);
+  }
+  Reflect.defineProperty(Error, Symbol.hasInstance, { value, configurable: true });
 }
 
 /**

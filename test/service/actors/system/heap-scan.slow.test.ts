@@ -1,5 +1,7 @@
-import { expect, jest, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { assign, createMachine } from 'xstate';
+
+afterEach(() => void Reflect.deleteProperty(Error, Symbol.hasInstance));
 
 test('a heap scan logs a warning that names the error class to export', async () => {
   jest.resetModules(); // A process scans only a few times, so other tests must not use them up.
@@ -43,3 +45,43 @@ test('an error in a request causes no heap scan, and gets the nearest known clas
   await boxes.close();
   expect(logs.filter((text) => text.includes('heap'))).toEqual([]);
 });
+
+test.each(['its request', 'a step after a restart'])(
+  'instanceof finds the unexported class of a sent error in %s, without a heap scan',
+  async (moment) => {
+    jest.resetModules();
+    const client = await import('../../../../src/service/actors/values/serialization.ts');
+    jest.resetModules(); // The service must not learn the classes from the client.
+    const { ActorHostFixture } = await import('../../../support/actors/actor-host-fixture.ts');
+    const { logHeapScans } = await import('../../../../src/service/actors/values/error-classes.ts');
+    const scans: string[] = [];
+    logHeapScans((text) => scans.push(text));
+    class HttpError extends TypeError {}
+    class OtherError extends HttpError {}
+    class DeclinedError extends HttpError {
+      code = 7;
+      explain() {
+        return `Code ${this.code}`;
+      }
+    }
+    const classify = (error: unknown) => [
+      error instanceof OtherError,
+      error instanceof HttpError,
+      error instanceof RangeError,
+      error instanceof DeclinedError && error.explain(),
+    ];
+    const store = assign(({ event }) => ({ error: event['error'] }));
+    const look = assign(({ context }) => ({ seen: classify(context['error']) }));
+    const isLater = moment !== 'its request';
+    const on = { put: { actions: isLater ? store : [store, look] }, look: { actions: look } };
+    const boxes = new ActorHostFixture(createMachine({ context: {}, on } as never));
+    const packed = client.pack({ type: 'put', error: new DeclinedError() });
+    await boxes.host.serve({ type: 'send', id: '1', packed });
+    if (isLater) {
+      boxes.restart();
+      await boxes.send('1', { type: 'look' });
+    }
+    expect(boxes.view('1').context).toMatchObject({ seen: [false, true, false, 'Code 7'] });
+    expect(scans).toEqual([]);
+  },
+);
