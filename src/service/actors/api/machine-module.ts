@@ -144,12 +144,12 @@ export interface MachineModule {
 
 /** Describes the first export whose type the service can't use. */
 export function findExportProblem(module: MachineModule): string | undefined {
-  const { limits = {}, renamed, migrate, createOn, redact } = module;
+  const { limits = {}, renamed = {}, migrate, createOn, redact } = module;
   const isRecord = (part: unknown) => typeof part === 'object' && part && !(part instanceof Map);
   if (!isRecord(limits) || !Object.values(limits).every(isRecord))
     return 'Invalid limits export. Use an object, such as { charge: { concurrency: 20 } }.';
-  if (renamed instanceof Map)
-    return "Invalid renamed export. Use an object, such as { packing: 'picking' }.";
+  if (!isRecord(renamed) || Array.isArray(renamed))
+    return "Invalid renamed export. Use an object that maps old names to new names, such as { packing: 'picking' }.";
   const names: unknown = redact ?? [];
   if (!Array.isArray(names) || names.some((name) => typeof name !== 'string'))
     return "Invalid redact export. Use an array of property names, such as ['card'].";
