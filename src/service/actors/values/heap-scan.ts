@@ -11,21 +11,13 @@ const MAX_HEAP_SCANS = 3;
 /** The lineages that have caused a heap scan. */
 const scannedFor = new Set<string>();
 
-interface MissingClass {
-  lineage: string;
-  name: string;
-  /** Whether a machine's module exports a class with this lineage. */
-  isExported: boolean;
-}
-
 /**
  * Logs a warning, and returns every object that inherits from `Error.prototype`. Does neither if this
  * lineage has already caused a scan, or if the process has reached its limit of scans.
+ *
+ * @param isExported whether a machine's module exports a class with this lineage
  */
-export function scanHeapOnce(
-  { lineage, name, isExported }: MissingClass,
-  log: Log | undefined,
-): object[] {
+export function scanHeapOnce(lineage: string, name: string, isExported: boolean, log?: Log) {
   if (scannedFor.has(lineage) || scannedFor.size >= MAX_HEAP_SCANS) return [];
   scannedFor.add(lineage);
   const advice = isExported
