@@ -85,24 +85,18 @@ export function migrateSentEventType(
   return mismatch ?? (results.every((result) => result === first) ? first : type);
 }
 
-/** The machines that can receive an actor's delayed events. */
-export interface DelayedEventReceivers {
-  /** The `sessionId` of the root actor. */
-  root: string;
-  /** The name that references use for this machine. */
-  machineName: string;
-  /** The change of the root machine and of each running child machine, by `sessionId`. */
-  changes: ReadonlyMap<string, MachineChange>;
-}
-
 /**
  * Applies `renamed` to the events of delayed `raise` and `sendTo` actions.
  *
+ * @param root the `sessionId` of the root actor
+ * @param changes the change of each running machine, by `sessionId`
  * @returns the new timers, and the first event that the next version would no longer handle
  */
 export function migrateDelayedEvents(
   before: readonly Timer[],
-  { root, machineName, changes }: DelayedEventReceivers,
+  root: string,
+  machineName: string,
+  changes: ReadonlyMap<string, MachineChange>,
 ): { timers: Timer[]; unhandled: MigrationMismatchError | undefined } {
   const getNewType = (type: string, target: string) => {
     const durableRoute = parseDurableTarget(target);
