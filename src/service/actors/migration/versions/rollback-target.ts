@@ -2,7 +2,7 @@ import type { Charts, ChartVersion } from '../../store/charts.ts';
 import type { StateElement } from '../outline/machine-outline.ts';
 import { isTargetLabel } from '../outline/stored-labels.ts';
 
-type Version = Omit<ChartVersion, 'after'>;
+export type Version = Omit<ChartVersion, 'after'>;
 
 /**
  * Returns the earlier version that a new one repeats with other inline code. The store recognizes only

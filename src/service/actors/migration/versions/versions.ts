@@ -4,6 +4,7 @@ import type { MachineChange } from './machine-change.ts';
 import type { Charts } from '../../store/charts.ts';
 import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';
 import { withPreviousNames, RenameChain } from './renames.ts';
+import type { Version } from './rollback-target.ts';
 import { memoize } from '../../../common/memoize.ts';
 
 const serializeOutline = memoize((outline: MachineOutline) => JSON.stringify(outline));
@@ -15,19 +16,14 @@ const serializeOutline = memoize((outline: MachineOutline) => JSON.stringify(out
 export function serializeMachineVersion(
   machine: AnyStateMachine,
   { renamed = {} }: MachineModule = {},
-): { chart: string; renamed: string } {
+): Version {
   const chart = serializeOutline(getMachineOutline(machine));
   return { chart, renamed: Object.keys(renamed).length > 0 ? JSON.stringify(renamed) : '' };
 }
 
 /** Returns whether a serialized machine version is the currently registered version. */
-export function isCurrentMachineVersion(
-  { current, all }: Charts,
-  { chart, renamed }: { chart: string; renamed: string },
-): boolean {
-  const registered = all[current];
-  return registered?.chart === chart && registered.renamed === renamed;
-}
+export const isCurrentMachineVersion = ({ current, all }: Charts, { chart, renamed }: Version) =>
+  all[current]?.chart === chart && all[current].renamed === renamed;
 
 /**
  * A JSON reviver for actors that predate all outlines. The first outline doesn't say which events
