@@ -110,8 +110,20 @@ function findOneShotTimers({ states }: Contents): string[] {
     );
 }
 
-function findAsyncCallbacks({ parts }: Contents): string[] {
-  return parts.flatMap((part) =>
+function findAsyncCallbacks({ states, parts }: Contents): string[] {
+  const state = states[0] as AnyStateNode;
+  // An `enqueueActions` action can be named only inside another, where `parts` doesn't look.
+  const nested = Object.entries(state.machine.implementations.actions)
+    .filter(
+      ([, code]) => Object(code).collect && parts.every((part) => part.implementation !== code),
+    )
+    .map(([name, implementation]): MachinePart => ({
+      kind: 'actions',
+      state,
+      name,
+      implementation,
+    }));
+  return [...parts, ...nested].flatMap((part) =>
     Object.entries(getSynchronousCallbacks(part))
       .filter(([, callbacks]) => callbacks.some(isAsyncFunction))
       .map(
@@ -124,11 +136,13 @@ function findAsyncCallbacks({ parts }: Contents): string[] {
 /** Returns the callbacks whose results a part uses at once, keyed by how they are used. */
 function getSynchronousCallbacks({ kind, implementation }: MachinePart): Record<string, unknown[]> {
   if (kind === 'guards') return { 'as a guard': [implementation] };
-  const { assignment, payload, event }: Partial<BuiltinActionFields> = Object(implementation);
+  const { assignment, collect, payload, event }: Partial<BuiltinActionFields> =
+    Object(implementation);
   // Unlike `Object.values`, this doesn't run getters.
   const properties = Object.values(Object.getOwnPropertyDescriptors(assignment ?? {}));
   return {
     'in assign()': [assignment, ...properties.map(({ value }) => value)],
+    'in enqueueActions()': [collect],
     'in a reply': [payload],
     'to create an event': [event],
   };

@@ -5,7 +5,8 @@ import { serve } from 'maelstate/service';
 import { startActors } from 'maelstate/testing';
 import { findMachineMistakes } from '../../../src/node/statechart/machine-warnings.ts';
 
-const { and, createMachine, fromPromise, not, or, raise, sendTo, spawnChild } = xstate as any;
+const { and, createMachine, enqueueActions, fromPromise, not, or, raise, sendTo, spawnChild } =
+  xstate as any;
 const getMachineWarnings = (root: any) => Object.values(findMachineMistakes(root)).flat();
 const src = fromPromise(async () => {});
 const nested = { initial: 'a', states: { a: {} } };
@@ -98,6 +99,7 @@ it.each([
   ['Put your own data in "meta"', { label: 'Pay' }],
   ['Action "typo" is not implemented', { actions: 'typo' }],
   ['async function is used as a guard', { guard: async () => false }],
+  ['async function is used in enqueueActions()', { actions: enqueueActions(async () => {}) }],
 ])('an actor service does not start with the mistake: %s', async (text, pay) => {
   const machine = define({ on: { pay } });
   for (const toRoot of childSites) expect(() => startActors(toRoot(machine))).toThrow(text);
@@ -192,6 +194,7 @@ it('warns about an async function wherever its result is needed at once', () => 
         assign(code),
         assign({ a: code }),
         emit(code),
+        enqueueActions(code),
         reply(code),
         replyTo(() => ({}) as any, code),
       ),
@@ -201,6 +204,12 @@ it('warns about an async function wherever its result is needed at once', () => 
     expect(warnings).toEqual([expect.stringContaining('async function')]);
   expect(getWarnings(() => ({})).flat()).toEqual([]);
   expect(getMachineWarnings(define({ entry: async () => {}, invoke: { src } }))).toEqual([]);
+});
+
+it('finds an async enqueueActions callback that only another callback names', () => {
+  const entry = enqueueActions(({ enqueue }: any) => enqueue('save'));
+  const machine = createMachine({ entry }, { actions: { save: enqueueActions(async () => {}) } });
+  expect(getMachineWarnings(machine)).toEqual([expect.stringContaining('in enqueueActions()')]);
 });
 
 it('does not run a getter in an assignment', () => {

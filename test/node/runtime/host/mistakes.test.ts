@@ -117,6 +117,7 @@ describe.each([
     ],
     ['contains undefined', onGo(undefined, reply())],
     ['Rename "cond" to "guard"', { on: { go: { cond: () => false, actions: reply() } } }],
+    ['in enqueueActions()', onGo(enqueueActions(async () => {}))],
     ['as a guard', { on: { go: { guard: async () => false, actions: reply() } } }],
     [
       'in assign()',
