@@ -74,7 +74,9 @@ function addPart(
   const hasParams = typeof reference === 'object' && kind !== 'actors';
   const type = hasParams ? (reference as { type?: unknown }).type : reference;
   const name = typeof type === 'string' ? type : undefined;
-  const implementation = name === undefined ? reference : state.machine.implementations[kind][name];
+  const named = state.machine.implementations[kind];
+  // Once a machine has run, reading an unknown delay returns a stand-in. See `refuseUnknownDelays`.
+  const implementation = name === undefined ? reference : name in named ? named[name] : undefined;
   if (outer.includes(implementation)) return;
   parts.push({ kind, state, name, implementation });
   for (const [argumentKind, argument] of listArguments(kind, implementation))

@@ -10,6 +10,7 @@ import { getImplementations, getInterpreterScope } from './interpreter-internals
 export function refuseIgnoredActions(actor: AnyActor): void {
   const { logic } = actor;
   if (!isStateMachine(logic)) return;
+  refuseUnknownDelays(actor);
   const scope = getInterpreterScope(actor);
   const { actionExecutor: execute } = scope;
   scope.actionExecutor = (action) => {
@@ -27,6 +28,34 @@ export function refuseIgnoredActions(actor: AnyActor): void {
       });
     execute(action);
   };
+}
+
+/** Marks the scope of an actor that refuses unknown delays. A built node has its own copy of this module. */
+const REFUSES_DELAYS = Symbol.for('maelstate.refusesUnknownDelays');
+
+const checkedMachines = new WeakSet<AnyStateMachine>();
+
+/**
+ * Makes a machine's actor throw where XState would send an event at once, because its delay has no
+ * implementation. For ordinary actors of the same machine, such a delay still resolves to `undefined`.
+ */
+export function refuseUnknownDelays(actor: AnyActor): void {
+  const machine: AnyStateMachine = actor.logic;
+  Reflect.set(getInterpreterScope(actor), REFUSES_DELAYS, true);
+  if (checkedMachines.has(machine)) return;
+  checkedMachines.add(machine);
+  const refuse = (name: string) => (args: { self: object }) => {
+    if (!(REFUSES_DELAYS in getInterpreterScope(args.self))) return;
+    throw new TypeError(
+      `Delay ${quote(name)} in machine "${machine.id}" is not implemented. Correct the name, or define it in setup({ delays }).`,
+    );
+  };
+  // Both interpreters resolve every named delay here, and nothing else reveals the name.
+  const checked = new Proxy(machine.implementations.delays, {
+    get: (delays, name) =>
+      Reflect.get(delays, name) ?? (typeof name === 'string' ? refuse(name) : undefined),
+  });
+  Reflect.set(machine.implementations, 'delays', checked);
 }
 
 export const createMissingActionError = (name: string | undefined, { id }: AnyStateMachine) =>

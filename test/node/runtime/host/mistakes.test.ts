@@ -3,6 +3,7 @@ import { simulate, verify } from 'maelstate/testing';
 import {
   type AnyStateMachine,
   assign,
+  createActor,
   createMachine,
   emit,
   enqueueActions,
@@ -39,6 +40,7 @@ describe.each([
     const machine = setup({
       schemas: protocol,
       actions: { store: () => assign({}) },
+      delays: { none: () => undefined as never },
     }).createMachine({ id: 'm', ...config });
     const seen = { sent: [] as string[], warnings: [] as string[], failures: [] as unknown[] };
     const host = new NodeHost(toNodeDefinition(prepare(machine))!.create({}), {
@@ -105,6 +107,38 @@ describe.each([
     ],
   ])('fails the node instead of ignoring an action: %s', (text, config) => {
     expect(run(config)).toMatchObject({ sent: [], failures: [expect.stringContaining(text)] });
+  });
+
+  describe.each<[string, (args: any, delay: string) => void]>([
+    ['raise', ({ enqueue }, delay) => enqueue.raise({ type: 'due' }, { delay })],
+    ['sendTo', ({ enqueue, self }, delay) => enqueue.sendTo(self, { type: 'due' }, { delay })],
+  ])('for enqueue.%s', (_name, collect) => {
+    const withDelay = (delay: string) => ({
+      on: {
+        go: { actions: [reply(), enqueueActions((args) => collect(args, delay))] },
+        due: { actions: send('n1') },
+      },
+    });
+
+    it('fails the node if the delay has no implementation', () => {
+      const failures = [expect.stringContaining('Delay "typo" in machine "m" is not implemented')];
+      expect(run(withDelay('typo'))).toMatchObject({ sent: [], failures });
+    });
+
+    it('sends the event at once if the delay returns undefined', () => {
+      const { sent, failures } = run(withDelay('none'));
+      expect([sent.filter((text) => text.includes('gossip')).length, failures]).toEqual([2, []]);
+    });
+
+    it("leaves an unknown delay to XState in an ordinary actor of a node's machine", () => {
+      const on = { go: { actions: enqueueActions((args) => collect(args, 'typo')) }, due: '.b' };
+      const config = { initial: 'a', states: { a: {}, b: {} }, on };
+      const src = prepare(createMachine(config as never));
+      expect(run({ invoke: { src } }).failures).toEqual([]);
+      const actor = createActor(src).start();
+      actor.send({ type: 'go' });
+      expect(actor.getSnapshot().value).toBe('b');
+    });
   });
 
   it.each([

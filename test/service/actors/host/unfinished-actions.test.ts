@@ -30,6 +30,14 @@ test.each<[string, (args: any) => unknown]>([
   ['Action "typo" in machine "m" is not', ({ enqueue }) => enqueue('typo')],
   ['Action "typo" in machine "m" is not', ({ enqueue }) => enqueue({ type: 'typo', params: 1 })],
   ['Action "xstate.typo" in machine "m" is not', ({ enqueue }) => enqueue('xstate.typo')],
+  [
+    'Delay "typo" in machine "m" is not',
+    ({ enqueue }) => enqueue.raise({ type: 'x' }, { delay: 'typo' }),
+  ],
+  [
+    'Delay "typo" in machine "m" is not',
+    ({ enqueue, self }) => enqueue.sendTo(self, { type: 'x' }, { delay: 'typo' }),
+  ],
   ["Guard 'typo' is not", ({ check }) => check('typo')],
 ])(
   'a step that uses an unknown name is rejected in any machine: %s (%#)',
