@@ -294,3 +294,128 @@ test.each<[string, (name: string) => object]>([
   await fixture.pass(9);
   expect(calls).toEqual(['email']);
 });
+
+const retaken = { ...original, pick: 'boxing', choose: 'picking' };
+const freed = { picking: 'boxing' };
+
+/** Keeps the first version stored, and puts an actor in each meaning of `picking`. */
+async function reusePicking() {
+  const fixture = new ActorHostFixture(createStages(original));
+  await fixture.start('idle');
+  await deployOrder(fixture, createStages(retaken), { renamed: freed });
+  for (const type of ['pick', 'choose']) await fixture.send(type, { type });
+  const list = () =>
+    ['pick', 'choose'].map((id) => `${fixture.view(id).status} ${fixture.view(id).value}`);
+  return { fixture, list };
+}
+
+test.each<[string, Record<string, string>, Renamed, string]>([
+  ['the later version returns', retaken, freed, 'boxing'],
+  ['another version repeats the rename', { ...retaken, wrap: 'wrapping' }, freed, 'boxing'],
+  ['an entry maps the name to itself', original, { picking: 'picking' }, 'picking'],
+])(
+  "after a rollback to a stored version, a new state with a renamed state's name waits until %s",
+  async (_, stages, renamed, value) => {
+    const { fixture, list } = await reusePicking();
+    const { waits } = await deployOrder(fixture, createStages(original));
+    expect(list()).toEqual(['active picking', 'waiting picking']);
+    expect(waits).toMatchObject([{ what: expect.stringContaining("{ 'picking': 'picking' }") }]);
+    await deployOrder(fixture, createStages(stages), { renamed });
+    expect(list()).toEqual([`active ${value}`, 'active picking']);
+  },
+);
+
+test('a new state with a reused name waits after a rollback past a version without the entry', async () => {
+  const { fixture, list } = await reusePicking();
+  await deployOrder(fixture, createStages({ ...retaken, wrap: 'wrapping' }));
+  await fixture.send('late', { type: 'choose' });
+  await deployOrder(fixture, createStages(original));
+  expect([...list(), fixture.view('late').status]).toEqual([
+    'active picking',
+    'waiting picking',
+    'waiting',
+  ]);
+});
+
+test('a new state with a reused name does not follow a later rename of the earlier state', async () => {
+  const { fixture, list } = await reusePicking();
+  await deployOrder(fixture, createStages(original));
+  const renamed = { picking: 'fetching' };
+  await deployOrder(fixture, createStages({ ...original, pick: 'fetching' }), { renamed });
+  expect(list()).toEqual(['active fetching', 'waiting picking']);
+});
+
+test.each<[string, string, object, Renamed[]]>([
+  [
+    'waiting',
+    'a later version reuses the name',
+    inState('p', inState('a')),
+    [{ p: 'q' }, { p: 'q' }],
+  ],
+  [
+    'waiting',
+    'its parent was renamed too',
+    inState('q', { initial: 'a', states: { a: {}, b: {} } }),
+    [{ p: 'q', 'p.a': 'q.b' }],
+  ],
+  [
+    'active',
+    'the state was only nested',
+    inState('p', inState('a', inState('b'))),
+    [{ 'p.a': 'p.a.b' }],
+  ],
+  [
+    'active',
+    'an entry was corrected',
+    inState('q', inState('b')),
+    [
+      { p: 'q', 'p.a': 'q.a' },
+      { p: 'q', 'p.a': 'q.b' },
+    ],
+  ],
+])('an actor is %s after a rollback to a stored version if %s', async (status, _, last, maps) => {
+  const first = createOrder({ initial: 'cart', states: { cart: {}, p: inState('a') } });
+  const fixture = await startWith(first);
+  const states = { cart: {}, q: { initial: 'a', states: { a: {}, b: {} } } };
+  for (const renamed of maps.slice(0, -1))
+    await deployOrder(fixture, createOrder({ initial: 'cart', states }), { renamed });
+  const { initial, states: own } = last as ReturnType<typeof inState>;
+  const next = { initial, states: { ...states, ...own } };
+  await deployOrder(fixture, createOrder(next), { renamed: maps.at(-1)! });
+  await fixture.start('2');
+  await deployOrder(fixture, first);
+  expect(fixture.view('2').status).toBe(status);
+});
+
+test.each<[string, string, (name: string) => object]>([
+  ['a spawned child', 'actors', (name) => ({ entry: spawnChild(name) })],
+  ['an invocation', 'actors', (src) => ({ invoke: { id: 'job', src } })],
+  ['an event', 'events', (type) => ({ entry: raise({ type }, { delay: 9 }) })],
+])('a rollback to a stored version waits for %s with a reused name', async (_, kind, begin) => {
+  const calls: string[] = [];
+  const create = (names: Record<string, string>) => {
+    const on: Record<string, object> = {};
+    const actors: Record<string, object> = {};
+    for (const [name, job] of Object.entries(names)) {
+      on[name] = { actions: job };
+      actors[name] = fromPromise(() => (calls.push(job), hang()));
+    }
+    const actions = { email: () => void calls.push('email'), fax: () => void calls.push('fax') };
+    const states = { idle: { on: { go: 'busy' } }, busy: begin('a') };
+    return createOrder({ initial: 'idle', states, on }, { actions, actors });
+  };
+  const later = [
+    create({ b: 'email', a: 'fax' }),
+    { renamed: { [`${kind}.a`]: `${kind}.b` } },
+  ] as const;
+  const fixture = await startWith(create({ a: 'email' }));
+  await deployOrder(fixture, ...later);
+  await fixture.send('2', { type: 'go' });
+  calls.length = 0;
+  await deployOrder(fixture, create({ a: 'email' }));
+  await fixture.pass(9);
+  expect([calls, fixture.view('2').status]).toEqual([[], 'waiting']);
+  await deployOrder(fixture, ...later);
+  await fixture.pass(9);
+  expect(calls).toEqual(['fax']);
+});

@@ -35,3 +35,20 @@ export function findReusedNames(version: Omit<ParsedVersion, 'reused' | 'isMarke
     .filter((name) => had(name) && isUnmapped(name));
   return new Map(names.some(has) ? names.map((name) => [name, applyRenames(inverse, name)]) : []);
 }
+
+/** Ends a name that a rollback can't translate, because it meant something else before. */
+export const RETAKEN = `\n${UNCONFIRMED}`;
+
+/** Returns the names that a version's entries free for other elements, each with its entry's value. */
+export function findFreedNames({ added }: ParsedVersion): Map<string, string | null> {
+  const entries = Object.entries(added);
+  return new Map(
+    entries.flatMap(([old, next]) => {
+      // The entry for a parent also renames the place that this entry frees.
+      const name = applyRenames(Object.fromEntries(entries.filter(([key]) => key !== old)), old);
+      const keepsName = ([key, to]: (typeof entries)[number]) =>
+        to !== null && name !== null && isWithin(key, old) && isWithin(to, name);
+      return name === null || entries.some(keepsName) ? [] : [[name, next]];
+    }),
+  );
+}
