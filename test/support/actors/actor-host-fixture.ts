@@ -140,6 +140,7 @@ export class ActorHostFixture {
       machine: this.machine,
       module: this.module,
       retentionMs: this.retentionMs,
+      keyRetentionMs: this.keyRetentionMs,
       directory: this.directory,
       promiseMetrics: this.promiseMetrics,
       sharedLimits: this.sharedLimits,

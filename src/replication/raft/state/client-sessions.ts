@@ -84,7 +84,7 @@ const clipErrorText = (text: string): string =>
  * Assumed upper bound on the time from sending a request to appending it to the log, in
  * milliseconds.
  */
-export const MAX_TRANSIT_MS = 10_000;
+const MAX_TRANSIT_MS = 10_000;
 
 export const emptyClientSessions: ClientSessions = {
   recent: VersionedMap.of(),

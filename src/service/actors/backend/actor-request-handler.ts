@@ -2,7 +2,7 @@ import type { Log } from '../../../node/api/log.ts';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
 import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import { generateKey } from '../../common/unique-id.ts';
+import { generateKey, replaceRefusedKey } from '../../common/unique-id.ts';
 import { ACTOR_COMMANDS, rulesOutEarlierAttempts } from '../../common/retry-outcome.ts';
 import { ActorReader, type ActorStore } from './actor-reader.ts';
 import {
@@ -242,6 +242,7 @@ export class ActorRequestHandler {
     const startedAt = backend.now();
     const deadline = startedAt + REQUEST_TIMEOUT_MS;
     const clientAgeMs = isCommand ? request.repeated_after_ms : undefined;
+    const hasNoKey = isCommand && request.key === undefined;
     /** Set once an attempt has timed out. That attempt may have been applied, even if later ones fail. */
     let timeoutError: unknown;
     const attemptIds: string[] = [];
@@ -253,6 +254,7 @@ export class ActorRequestHandler {
         if (isCommand && this.#session) return await this.#session.serve(request);
         return unwrapReply(await this.#forward(source, request, attemptIds));
       } catch (error) {
+        if (hasNoKey && !timeoutError && replaceRefusedKey(request, error)) continue;
         const isTimeout = isRpcError(error, 'timeout');
         if (isTimeout) timeoutError = error;
         // Decide this after the attempt, because `#forward` adds an idempotency key to the request.

@@ -19,6 +19,12 @@ export const createNotOwnerError = (
 /** The outcome of a request is unknown, although nothing is wrong with the storage. */
 export class EvictedKeyError extends RpcError {}
 
+/** Refuses an attempt whose generated key may have been dropped. See also `replaceRefusedKey`. */
+export function createStaleKeyError(id: string, isRetry: boolean): RpcError {
+  const text = `The generated idempotency key is too old to tell whether actor "${id}" has processed this request. Check the actor's state before you send the request again, and check the client's clock.`;
+  return isRetry ? new EvictedKeyError('timeout', text) : new RpcError('key-already-exists', text);
+}
+
 /** Creates the error for an actor that was never created or was deleted. */
 export const createActorNotFoundError = (id: string) =>
   new RpcError('key-does-not-exist', `Actor "${id}" not found`);

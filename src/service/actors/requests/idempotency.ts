@@ -15,9 +15,13 @@ import {
   parseStoredKey,
 } from '../store/idempotency-keys.ts';
 import { memoize } from '../../common/memoize.ts';
+import { getKeyTime } from '../../common/unique-id.ts';
 
 /** How long an earlier attempt of a request is assumed to remain in flight. */
 const MAX_IN_FLIGHT_MS = 60_000;
+
+/** A generated key is evicted early only if its time was at most this far ahead when it was stored. */
+export const MAX_CLOCK_LEAD_MS = 10_000;
 
 /**
  * Records a request that has an idempotency key. It is committed atomically with the request's
@@ -28,20 +32,23 @@ export interface IdempotencyRecord {
   key: string;
   /** A digest of the request, used to detect reuse of the key for a different request. */
   asked: string;
-  /** Whether an earlier attempt can still arrive, so that a generated key must last like a chosen one. */
+  /** Makes a generated key last like a chosen one: its first attempt can still arrive, or its time is wrong. */
   isRetry?: true;
 }
 
-/**
- * Creates the idempotency record for a command, or returns `undefined` if the command has no key.
- */
-export function createIdempotencyRecord(command: ActorCommand): IdempotencyRecord | undefined {
+/** Creates the idempotency record for a command, or returns `undefined` if the command has no key. */
+export function createIdempotencyRecord(
+  command: ActorCommand,
+  now: number,
+): IdempotencyRecord | undefined {
   const { type, id, key, repeated_after_ms: ageMs } = command;
   if (key === undefined) return undefined;
   const { event, input, packed } = command as PayloadFields;
   const text = toCanonicalJson([type, event, input, packed]);
   const asked = hash('sha256', text, 'base64url').slice(0, 12);
-  return { key: encodeStoredKey(id, key), asked, ...(ageMs !== undefined && { isRetry: true }) };
+  const record = { key: encodeStoredKey(id, key), asked };
+  const canEvict = ageMs === undefined && getKeyTime(key) <= now + MAX_CLOCK_LEAD_MS;
+  return canEvict || !isGeneratedKey(record.key) ? record : { ...record, isRetry: true };
 }
 
 /** Returns whether a command stores its key even if it has no effect. See `markAsUnhandled`. */

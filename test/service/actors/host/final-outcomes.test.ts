@@ -4,6 +4,7 @@ import { assign, createMachine } from 'xstate';
 import { assertKeyWithinStateLimit } from '../../../../src/service/actors/requests/errors.ts';
 import type { ReplicatedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
+import { generateKey } from '../../../../src/service/common/unique-id.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
@@ -11,18 +12,19 @@ import { runs } from '../../../support/runs.ts';
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
-/** These three are from the manual. */
+/** These four are from the manual. */
 const RETENTION_MS = 24 * HOUR;
 const DELETED_RETENTION_MS = 8 * HOUR;
 const FLOOD_SIZE = 50_000;
+const MAX_CLOCK_LEAD_MS = 10_000;
 
 const { service } = actorStore;
 
 /** Each request has one key. `isGenerated` stands for a call of the client, whose retries have an age. */
 const REQUESTS = [
-  { type: 'send', id: 'a', key: 'chosen', isGenerated: false },
-  { type: 'send', id: 'a', key: 'maelstate.send', isGenerated: true },
-  { type: 'start', id: 'a', key: 'maelstate.start', isGenerated: true },
+  { type: 'send', id: 'a', name: 'chosen', isGenerated: false },
+  { type: 'send', id: 'a', name: 'client.send', isGenerated: true },
+  { type: 'start', id: 'a', name: 'client.start', isGenerated: true },
 ] as const;
 type Request = (typeof REQUESTS)[number];
 
@@ -37,6 +39,9 @@ class World {
   /** The key of each request that a transition handled. */
   readonly paid: string[] = [];
   readonly fixture: ActorHostFixture;
+  /** How far the client's clock is ahead of the service's. */
+  skewMs = 0;
+  readonly #keys = new Map<Request, string>();
   #floodCount = 0;
 
   constructor(storeVersion: number) {
@@ -52,6 +57,15 @@ class World {
       storeVersion,
       keyRetentionMs: RETENTION_MS,
     });
+    this.fixture.restart();
+  }
+
+  get storedKeys(): string[] {
+    return [...this.#keys].map(([{ id }, key]) => toStoredKey(id, key));
+  }
+
+  generateKey(skewMs = this.skewMs): string {
+    return generateKey(this.fixture.now + skewMs);
   }
 
   /** Fills the generation that takes this kind of key, and sends one more such request. */
@@ -59,12 +73,12 @@ class World {
     const { fixture } = this;
     const name = isGenerated && fixture.storeVersion > 4 ? 'generatedKeys' : 'keys';
     let keys = floodKeys as ReplicatedActorsState['keys'];
-    for (const key of REQUESTS.map((request) => toStoredKey(request.id, request.key))) {
+    for (const key of this.storedKeys) {
       const record = fixture.state[name]?.get(key);
       if (record) keys = keys.set(key, record);
     }
     fixture.state = { ...fixture.state, [name]: keys };
-    const key = `${isGenerated ? 'maelstate.' : 'k'}${this.#floodCount++}`;
+    const key = isGenerated ? this.generateKey(0) : `k${this.#floodCount++}`;
     await fixture.send('busy', { type: 'tick' }, key);
   }
 
@@ -83,8 +97,11 @@ class World {
   }
 
   /** Returns the response or the error, and whether the attempt had an effect. */
-  async attempt({ type, id, key }: Request, ageMs?: number) {
+  async attempt(request: Request, ageMs?: number) {
     const { fixture, paid } = this;
+    const { type, id, name, isGenerated } = request;
+    const key = this.#keys.get(request) ?? (isGenerated ? this.generateKey() : name);
+    this.#keys.set(request, key);
     const [paidCount, existed] = [paid.length, fixture.state.actors.has(id)];
     const command = { type, id, key, repeated_after_ms: ageMs, event: { type: 'pay', key } };
     const reply: any = await fixture.host.serve(command as never).catch((error) => error);
@@ -98,7 +115,11 @@ class World {
 const step = fc.oneof(
   {
     weight: 8,
-    arbitrary: fc.record({ request: fc.constantFrom(...REQUESTS), isRetry: fc.boolean() }),
+    arbitrary: fc.record({
+      request: fc.constantFrom(...REQUESTS),
+      // The client sent a delayed retry right after its first attempt.
+      attempt: fc.constantFrom('first', 'first', 'retry', 'delayed retry'),
+    }),
   },
   { weight: 3, arbitrary: fc.record({ hours: fc.constantFrom(0.001, 1, 7, 9, 24) }) },
   { weight: 3, arbitrary: fc.record({ flood: fc.constantFrom('chosen', 'generated') }) },
@@ -109,20 +130,20 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 /** What a caller has been promised: that no further attempt of its request has an effect. */
 interface Promised {
   until: number;
-  /** The number of floods of generated keys at that time. */
-  floods: number;
-  /** If a retry got the outcome, the time until which its first attempt is promised to have no effect. */
-  lateUntil: number | undefined;
+  /** Takes the number of floods of generated keys so far. */
+  mayBeEvicted(floods: number): boolean;
 }
 
 /** The oracle knows only the responses, the effects, and the limits in the manual. */
-async function check(steps: readonly Step[], storeVersion = service.version): Promise<void> {
-  const world = new World(storeVersion);
+async function check(steps: readonly Step[], { storeVersion = service.version, skewMs = 0 } = {}) {
+  const world = Object.assign(new World(storeVersion), { skewMs });
   const { fixture } = world;
   const promises = new Map<Request, Promised>();
   const firstSentAt = new Map<Request, number>();
+  const arrivedFirstAttempts = new Set<Request>();
+  const countsAsChosen = ({ isGenerated }: Request) => !isGenerated || skewMs > MAX_CLOCK_LEAD_MS;
   let floods = 0;
-  await world.pass(24 * HOUR); // No erasure is due in the first hours after the epoch.
+  await world.pass(100 * HOUR); // No erasure is due in the first hours after the epoch.
   await fixture.start('busy');
   for (const next of steps) {
     if (next === 'toggle') world.isOpen = !world.isOpen;
@@ -133,37 +154,46 @@ async function check(steps: readonly Step[], storeVersion = service.version): Pr
       await world.flood(next.flood === 'generated');
       if (next.flood === 'generated') floods++;
     } else {
-      const { request, isRetry } = next;
+      const { request, attempt } = next;
       const { now } = fixture;
       const isFirst = !firstSentAt.has(request);
       if (isFirst) firstSentAt.set(request, now);
-      const ageMs = isRetry ? now - (firstSentAt.get(request) as number) : undefined;
+      const elapsedMs = now - (firstSentAt.get(request) as number);
+      const ageMs = { first: undefined, retry: elapsedMs, 'delayed retry': 0 }[attempt];
+      const isRetry = attempt !== 'first';
+      const isCopy = !isRetry && arrivedFirstAttempts.has(request);
+      if (!isRetry) arrivedFirstAttempts.add(request);
       const { reply, isApplied } = await world.attempt(request, ageMs);
       const promised = promises.get(request);
-      // A first attempt has no age, so it looks like a new request once its key is gone.
-      const { lateUntil, floods: earlierFloods = 0 } = promised ?? {};
-      const mayBeGone = lateUntil === undefined ? floods - earlierFloods > 1 : now >= lateUntil;
-      const isExcused = request.isGenerated && !isRetry && mayBeGone;
+      // The client sends only one first attempt. A copy looks like a new request once its key is gone.
+      const isExcused = isCopy && !countsAsChosen(request) && promised?.mayBeEvicted(floods);
       const isPromised = promised !== undefined && now < promised.until && !isExcused;
-      if (isApplied && isPromised) throw new Error(`${request.key} was applied after its outcome`);
-      const mayBeUnknown =
-        request.isGenerated && (floods > 1 || (ageMs ?? 0) >= RETENTION_MS - MINUTE);
-      if (reply.code === 0 && !mayBeUnknown) throw reply;
-      if (reply.code !== 0 && isFirst && request.type === 'send' && isApplied !== world.isOpen)
-        throw new Error(`The guard did not decide the first attempt of ${request.key}`);
+      if (isApplied && isPromised) throw new Error(`${request.name} was applied after its outcome`);
+      const mayBeOld = request.isGenerated && elapsedMs - skewMs >= DELETED_RETENTION_MS - MINUTE;
+      if (reply.code === 0 && !(isRetry && (mayBeOld || (request.isGenerated && floods > 1))))
+        throw reply;
+      if (reply.code === 21 && (isRetry || !mayBeOld)) throw reply;
+      const isRefused = reply.code === 0 || reply.code === 21;
+      if (!isRefused && isFirst && request.type === 'send' && isApplied !== world.isOpen)
+        throw new Error(`The guard did not decide the first attempt of ${request.name}`);
       const isFinal = isApplied || (request.isGenerated && isRetry && !(reply instanceof Error));
-      const until = request.isGenerated ? Infinity : now + RETENTION_MS;
-      const promise = { until, floods, lateUntil: isRetry ? now + RETENTION_MS : undefined };
+      const earlierFloods = floods;
+      const promise = {
+        until: countsAsChosen(request) ? now + RETENTION_MS : Infinity,
+        mayBeEvicted: (count: number) => !isRetry && count - earlierFloods > 1,
+      };
       if (isApplied || (isFinal && !promised)) promises.set(request, promise);
     }
     if (fixture.state.actors.has('a')) continue;
-    for (const promised of promises.values())
-      promised.until = Math.min(promised.until, fixture.now + DELETED_RETENTION_MS);
+    for (const [request, promised] of promises) {
+      if (countsAsChosen(request))
+        promised.until = Math.min(promised.until, fixture.now + DELETED_RETENTION_MS);
+    }
   }
   await world.delete('a');
   await world.pass(24 * HOUR);
   const { erasure, actors: _, ...maps } = fixture.state;
-  for (const key of REQUESTS.map((request) => toStoredKey(request.id, request.key))) {
+  for (const key of world.storedKeys) {
     const holders = Object.values(maps).filter(
       (map) => map instanceof VersionedMap && map.has(key),
     );
@@ -173,32 +203,50 @@ async function check(steps: readonly Step[], storeVersion = service.version): Pr
 
 const steps = fc.array(step, { minLength: 10, maxLength: 40, size: 'max' });
 
-test('no attempt has an effect after its outcome was reported, whatever is deleted or evicted', async () => {
-  const property = fc.asyncProperty(steps, (sample) =>
-    expect(check(sample)).resolves.toBeUndefined(),
+const skew = fc.constantFrom(0, 0, 0, 9000, -MINUTE, HOUR, -30 * HOUR);
+
+test('no attempt has an effect after its outcome was reported, whatever is delayed, deleted, or evicted', async () => {
+  const property = fc.asyncProperty(steps, skew, (sample, skewMs) =>
+    expect(check(sample, { skewMs })).resolves.toBeUndefined(),
   );
   await fc.assert(property, { numRuns: runs(40, 3000) });
 }, 600_000);
 
 const [chosen, generated] = REQUESTS;
-const send = { request: chosen, isRetry: false };
+const send = { request: chosen, attempt: 'first' } as const;
 const flood = { flood: 'generated' } as const;
 const chosenFlood = { flood: 'chosen' } as const;
 const [brief, long] = [{ hours: 0.001 }, { hours: 9 }] as const;
 const day = { hours: 24 } as const;
-const unhandled = { request: chosen, isRetry: true };
-const retry = { request: generated, isRetry: true };
-const late = { request: generated, isRetry: false };
+const unhandled = { request: chosen, attempt: 'retry' } as const;
+const retry = { request: generated, attempt: 'retry' } as const;
+const delayed = { request: generated, attempt: 'delayed retry' } as const;
+const first = { request: generated, attempt: 'first' } as const;
 
 test.each<[string, Step[]]>([
   ['other traffic', ['toggle', send, flood, flood, send]],
-  ['traffic before a late first attempt', ['toggle', retry, flood, flood, late]],
-  ['traffic after an unhandled retry', [retry, 'toggle', flood, flood, late]],
+  ['traffic before a late first attempt', ['toggle', retry, flood, flood, first]],
+  ['traffic after an unhandled retry', [retry, 'toggle', flood, flood, first]],
   ['expiry after a retry', ['toggle', retry, day, chosenFlood, day, chosenFlood, retry]],
+  ['traffic before a delayed retry', ['toggle', first, flood, flood, { hours: 1 }, delayed]],
+  ['expiry before a first attempt', ['toggle', retry, day, chosenFlood, day, chosenFlood, first]],
   ['an erasure', [unhandled, { hours: 1 }, 'toggle', send, long, long, 'delete', brief, send]],
 ])('the oracle finds the key that store version 4 loses to %s', async (_, sample) => {
-  await expect(check(sample, 4)).rejects.toThrow('applied after its outcome');
+  await expect(check(sample, { storeVersion: 4 })).rejects.toThrow('applied after its outcome');
   await check(sample);
+});
+
+test.each<[string, Step[], number]>([
+  ['a first attempt after an erasure', ['toggle', retry, 'delete', day, first], 0],
+  ['a retry after an erasure', ['toggle', first, 'delete', day, delayed], 0],
+  ['a retry whose clock is slightly ahead', ['toggle', first, flood, flood, delayed], 9000],
+  [
+    'a retry whose clock is far ahead',
+    ['toggle', first, flood, flood, { hours: 1 }, delayed],
+    HOUR,
+  ],
+])('%s has no second effect', async (_, sample, skewMs) => {
+  await expect(check(sample, { skewMs })).resolves.toBeUndefined();
 });
 
 test('a chosen key is dropped after two retention periods with traffic', async () => {
