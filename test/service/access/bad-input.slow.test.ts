@@ -9,6 +9,7 @@ import { createOriginalMasker } from '../../../src/service/actors/masking/mask-o
 import { maskText } from '../../../src/service/actors/masking/mask-text.ts';
 import { listActors } from '../../../src/service/actors/queries/list-actors.ts';
 import { pack, unpack } from '../../../src/service/actors/values/serialization.ts';
+import { generateKey } from '../../../src/service/common/unique-id.ts';
 import { toHttpResponse } from '../../../src/service/http/responses.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
@@ -344,4 +345,30 @@ describeOnPostgres('on PostgreSQL', () => {
       MAX_RETRIES,
     );
   });
+
+  test('a full state stops retaining the keys of retries, and still takes first attempts', async () => {
+    const machine = createMachine({
+      id: 'switch',
+      on: { touch: { actions: assign({}) }, ignored: { guard: () => false } },
+    });
+    const options = { postgres: postgres.server.getUrl(), postgresSchema: 'retries', maxState: 1 };
+    const { service, call } = await start(machine, options);
+    const ids = Array.from({ length: 50 }, (_, index) => `${index}`.padEnd(900, 'x'));
+    for (const id of ids) await service.start(id);
+    const retry = (id: string) =>
+      call(
+        post('send', { id, event: { type: 'ignored' }, key: generateKey(), repeated_after_ms: 1 }),
+      );
+    let storedLength = 0;
+    // The manual's limit is 5 MB.
+    while ((await Promise.all(ids.map(retry))).every(({ status }) => status === 200))
+      expect((storedLength += ids.join('').length)).toBeLessThan(5_000_000);
+    expect(storedLength).toBeGreaterThan(4_000_000);
+    const [id = ''] = ids;
+    expect((await retry(id)).text).toContain('--key-retention');
+    await expect(service.send(id, { type: 'touch' }, { key: 'k' })).rejects.toThrow(
+      '--key-retention',
+    );
+    expect(await service.send(id, { type: 'touch' })).toMatchObject({ taken: true });
+  }, 120_000);
 });

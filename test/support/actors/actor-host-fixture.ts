@@ -59,6 +59,8 @@ export class ActorHostFixture {
   writeError: Error | undefined;
   /** Whether the current host's process is shutting down. A restart resets it. */
   isShuttingDown = false;
+  /** Whether the state counts as having reached its size limit. */
+  isFull = false;
   storeVersion = actorStore.service.version;
   keyRetentionMs: number | undefined;
   host!: ActorHost;
@@ -145,6 +147,7 @@ export class ActorHostFixture {
       promiseMetrics: this.promiseMetrics,
       sharedLimits: this.sharedLimits,
       source: this.source,
+      isFull: () => this.isFull,
       isShuttingDown: () => this.isShuttingDown,
       gracefulExits: {
         list: () => this.#gracefulExits,

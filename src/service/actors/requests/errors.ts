@@ -8,6 +8,7 @@ import type { MachineModule } from '../api/machine-module.ts';
 import { decodePayload } from '../values/serialization.ts';
 import { isGeneratedKey, KEYS_PER_GENERATION } from '../store/idempotency-keys.ts';
 import type { HostedActorsState } from '../state/stored-state.ts';
+import type { IdempotencyRecord } from './idempotency.ts';
 import type { PersistedActor } from '../state/persisted-actor.ts';
 import { stringifyStateValue } from '../state/states.ts';
 
@@ -119,23 +120,26 @@ export function assertWithinStateLimit(
  * key repeats the actor ID, and a retry stores its key even if it has no effect.
  *
  * @throws RpcError if the key would be stored without an actor, is longer than `MAX_GROWTH_WHEN_FULL`,
- *   or would join a generation that is full but too young to be replaced.
+ *   or would add to too many keys that only time removes.
  */
 export function assertKeyWithinStateLimit(
   { id, repeated_after_ms }: ActorCommand,
+  { key, isRetry }: IdempotencyRecord,
   { actors, keys }: HostedActorsState,
-  storedKey: string,
+  hasManyKeys = keys.size > KEYS_PER_GENERATION,
 ): void {
   if (!actors.get(id)) {
     if (repeated_after_ms === undefined) return;
     throw createStateLimitError(`Cannot create actor "${clip(id)}"`);
   }
-  if (storedKey.length > MAX_GROWTH_WHEN_FULL) {
+  if (key.length > MAX_GROWTH_WHEN_FULL) {
     throw createStateLimitError(
       `Cannot store an idempotency key and actor ID of more than ${MAX_GROWTH_WHEN_FULL} characters`,
     );
   }
-  if (keys.size > KEYS_PER_GENERATION && !isGeneratedKey(storedKey))
+  // A retry that joins a queued attempt changes the command, but not its record.
+  const isRetained = isRetry || repeated_after_ms !== undefined || !isGeneratedKey(key);
+  if (isRetained && hasManyKeys)
     throw createStateLimitError('Cannot retain another idempotency key for --key-retention');
 }
 

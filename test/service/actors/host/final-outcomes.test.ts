@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { VersionedMap } from 'maelstate/raft';
 import { assign, createMachine } from 'xstate';
-import { assertKeyWithinStateLimit } from '../../../../src/service/actors/requests/errors.ts';
 import type { ReplicatedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
 import { generateKey } from '../../../../src/service/common/unique-id.ts';
@@ -62,6 +61,14 @@ class World {
 
   get storedKeys(): string[] {
     return [...this.#keys].map(([{ id }, key]) => toStoredKey(id, key));
+  }
+
+  /** Counts the records of the keys of `REQUESTS`, wherever the state has them. */
+  countRecords(): number {
+    const { erasure, actors: _, ...members } = this.fixture.state;
+    const maps = Object.values(members).filter((member) => member instanceof VersionedMap);
+    const isStored = (key: string) => erasure?.keys[key] ?? maps.some((map) => map.has(key));
+    return this.storedKeys.filter(isStored).length;
   }
 
   generateKey(skewMs = this.skewMs): string {
@@ -192,13 +199,7 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
   }
   await world.delete('a');
   await world.pass(24 * HOUR);
-  const { erasure, actors: _, ...maps } = fixture.state;
-  for (const key of world.storedKeys) {
-    const holders = Object.values(maps).filter(
-      (map) => map instanceof VersionedMap && map.has(key),
-    );
-    expect([holders.length, erasure?.keys[key]]).toEqual([0, undefined]);
-  }
+  expect(world.countRecords()).toBe(0);
 }
 
 const steps = fc.array(step, { minLength: 10, maxLength: 40, size: 'max' });
@@ -260,20 +261,31 @@ test('a chosen key is dropped after two retention periods with traffic', async (
   }
 });
 
-test('a full state takes no more chosen keys than one generation', async () => {
-  const world = new World(service.version);
-  await world.fixture.start('busy');
-  const store = (key: string) => () =>
-    assertKeyWithinStateLimit(
-      { type: 'retry', id: 'busy' },
-      world.fixture.state,
-      toStoredKey('busy', key),
-    );
-  expect(store('chosen')).not.toThrow();
-  await world.flood(false);
-  expect(store('chosen')).toThrow('--key-retention');
-  expect(store('maelstate.1')).not.toThrow();
-});
+test('a full state retains no more keys than one generation, and still takes first attempts', async () => {
+  const attempt = fc.tuple(fc.constantFrom(...REQUESTS), fc.constantFrom(undefined, 700));
+  const property = fc.asyncProperty(
+    attempt,
+    skew,
+    fc.boolean(),
+    async ([request, ageMs], skewMs, isOpen) => {
+      const world = Object.assign(new World(service.version), { skewMs, isOpen });
+      const { fixture } = world;
+      await world.pass(100 * HOUR);
+      for (const id of ['a', 'busy']) await fixture.start(id);
+      fixture.isFull = true;
+      await world.flood(false); // Its last request shows that a full state accepts a chosen key.
+      const { reply } = await world.attempt(request, ageMs);
+      const isOrdinary = request.isGenerated && ageMs === undefined && skewMs <= MAX_CLOCK_LEAD_MS;
+      const storesNothing = request.type === 'start' && ageMs === undefined;
+      expect(reply.message ?? 'accepted').toMatch(
+        isOrdinary || storesNothing ? 'accepted' : '--key-retention',
+      );
+      for (const _ of ['current', 'earlier']) await world.flood(true);
+      expect(world.countRecords()).toBe(0);
+    },
+  );
+  await fc.assert(property, { numRuns: runs(60, 300) });
+}, 600_000);
 
 test('an actor never repeats a version after a restore', async () => {
   const { fixture } = Object.assign(new World(service.version), { isOpen: true });

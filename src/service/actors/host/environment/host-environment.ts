@@ -17,6 +17,8 @@ export interface SharedLimits {
 export interface ActorSource {
   /** A shorter delay of the event loop can't cost this process its ownership. */
   readonly minStallMs?: number;
+  /** Whether a full state must refuse the idempotency keys that count toward its size. */
+  readonly hasManyKeys: boolean;
   /** Loads these actors into the state, and keeps them there until `work` settles. */
   hold<T>(ids: readonly string[], work: () => Promise<T>): Promise<T>;
   /** Keeps an actor in the state until `unpin`. Returns a promise only if it must be loaded first. */
