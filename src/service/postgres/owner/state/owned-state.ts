@@ -3,7 +3,7 @@ import { estimateJsonLength } from '../../../../replication/raft/state/estimate-
 import type { ActorStorage } from '../../../actors/backend/actor-storage.ts';
 import { BULK_TIMEOUT_MS } from '../../connection/database.ts';
 import { decodeState, type HeaderNotes } from '../../tables/header.ts';
-import { IS_KEY_ENTRY } from '../../tables/key-table.ts';
+import { IS_KEY_ENTRY, readEntries } from '../../tables/key-table.ts';
 import {
   type Entry,
   getDataPrefix,
@@ -39,28 +39,14 @@ export async function readOwnedState(
   storage: ActorStorage,
   header: string | null,
 ): Promise<OwnedState> {
-  const entries = await readResidentEntries(tables);
+  const entries: Entry[] = [];
+  // The pages need no shared snapshot, because the takeover has fenced every other writer.
+  const pages = readEntries(tables, tables.database.write, `NOT ${IS_KEY_ENTRY}`, PAGE_SIZE);
+  for await (const rows of pages) entries.push(...rows.map(parseData<Json>));
   const { state, notes } = decodeState(storage, header, entries);
   const keyCount = await countKeys(tables, getKeyGenerations(notes.keysSwapped).current);
   const length = entries.reduce((sum, [, key, value]) => sum + measureEntry(key, value), 0);
   return { store: state, notes, keyCount, length, keyLength: 0 };
-}
-
-/** The pages need no shared snapshot, because the takeover has fenced every other writer. */
-async function readResidentEntries({ database, schema, leaseName }: Tables): Promise<Entry[]> {
-  const entries: Entry[] = [];
-  let after: string | undefined = '';
-  while (after !== undefined) {
-    const rows: { key: string; data: string }[] = await database.write(
-      `SELECT key, data FROM ${schema}.entries WHERE machine = $1 AND key > $2 AND NOT ${IS_KEY_ENTRY}
-       ORDER BY key LIMIT ${PAGE_SIZE}`,
-      [leaseName, after],
-      BULK_TIMEOUT_MS,
-    );
-    entries.push(...rows.map(parseData<Json>));
-    after = rows[PAGE_SIZE - 1]?.key;
-  }
-  return entries;
 }
 
 async function countKeys({ database, schema, leaseName }: Tables, generation: string) {
