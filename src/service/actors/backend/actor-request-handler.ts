@@ -121,10 +121,7 @@ export class ActorRequestHandler {
   /** Sets the store that serves reads. Without one, reads are forwarded to the owner. */
   setStore(store: ActorStore | undefined): void {
     this.changeFeed?.stop();
-    const owner = {
-      execute: this.#execute,
-      getDispatcher: () => this.#session?.dispatcher,
-    };
+    const owner = { execute: this.#execute, getDispatcher: () => this.#session?.dispatcher };
     this.#reader = store && new ActorReader(this.#settings, store, owner, this.#backend.log);
   }
 
@@ -261,7 +258,12 @@ export class ActorRequestHandler {
         const canRetry = isTimeout
           ? isSafeToRepeat(request)
           : isRpcError(error, 'temporarily-unavailable');
-        if (!canRetry) throw chooseFinalError(request, error, timeoutError);
+        if (!canRetry) {
+          // After a timeout, a command's outcome stays unknown, unless the error rules that attempt out.
+          const isOpen =
+            isCommand && isRpcError(error) && !rulesOutEarlierAttempts(error, request.type);
+          throw isOpen ? (timeoutError ?? error) : error;
+        }
         if (this.#hasStopped || backend.getProblem?.() !== undefined || backend.now() > deadline)
           throw timeoutError ?? error;
       }
@@ -323,20 +325,6 @@ export class ActorRequestHandler {
 function isSafeToRepeat(request: ActorRequestBody): boolean {
   if (isOwnerRequest(request)) return request.key !== undefined;
   return request.type !== 'resend' && request.type !== 'drop';
-}
-
-/**
- * Returns the error to report for a request that won't be retried. If a command timed out earlier,
- * its outcome stays unknown, unless the last error shows that no attempt was applied.
- */
-function chooseFinalError(
-  request: ActorRequestBody,
-  lastError: unknown,
-  timeoutError: unknown,
-): unknown {
-  if (!isOwnerRequest(request) || !isRpcError(lastError)) return lastError;
-  if (rulesOutEarlierAttempts(lastError, request.type)) return lastError;
-  return timeoutError ?? lastError;
 }
 
 /** Resolves after `RETRY_DELAY_MS`. */

@@ -109,10 +109,8 @@ export function assertWithinStateLimit(
 ): void {
   const growth = after.text.length + sentLength - (before?.text.length ?? 0);
   if (before && growth <= MAX_GROWTH_WHEN_FULL) return;
-  const problem = before
-    ? `Actor "${id}" cannot grow by more than ${MAX_GROWTH_WHEN_FULL} characters, including the events that it sends`
-    : `Cannot create actor "${id}"`;
-  throw createStateLimitError(problem);
+  const problem = `Actor "${id}" cannot grow by more than ${MAX_GROWTH_WHEN_FULL} characters, including the events that it sends`;
+  throw createStateLimitError(before ? problem : `Cannot create actor "${id}"`);
 }
 
 /**
