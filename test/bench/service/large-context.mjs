@@ -1,5 +1,6 @@
-// Prints the CPU time per event and the peak memory, as JSON, for a durable actor with a context of
-// the given size. `contexts.mjs` runs it as `node large-context.mjs CHECKOUT BYTES SHAPE WORK`.
+// Runs a durable actor with a context of the given size. `contexts.mjs` forks it with the arguments
+// CHECKOUT BYTES SHAPE WORK. Each message is a number of events to send. The reply has the CPU time
+// and the peak memory since the start, so the work of background threads between messages counts too.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -52,17 +53,15 @@ const machine = createMachine({ id: 'basket', context, ...works[work] });
 
 const dataDir = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'context-'));
 const baskets = await serve(machine, { dataDir, log: () => {} });
-const send = async (times) => {
-  for (let remaining = times; remaining > 0; remaining--)
+process.on('message', async (count) => {
+  for (let remaining = count; remaining > 0; remaining--)
     await baskets.send('1', { type: 'up', text: `${remaining}` });
-};
-const times = Math.round(30_000_000 / (15_000 + Number(bytes)));
-await send(times / 4);
-const before = process.cpuUsage();
-await send(times);
-const { user, system } = process.cpuUsage(before);
-const peakMiB = process.resourceUsage().maxRSS / 1024;
-process.stdout.write(JSON.stringify({ microseconds: (user + system) / times, peakMiB }));
-await baskets.close();
-rmSync(dataDir, { recursive: true });
-process.exit();
+  const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+  process.send({ microseconds: userCPUTime + systemCPUTime, peakMiB: maxRSS / 1024 });
+});
+process.once('disconnect', async () => {
+  await baskets.close();
+  rmSync(dataDir, { recursive: true });
+  process.exit();
+});
+process.send('ready');
