@@ -5,9 +5,10 @@ import { MAX_BATCH_LENGTH, measureChange, sumLengths } from '../state/change-siz
 import type { IdempotencyRecord } from '../requests/idempotency.ts';
 
 /** The writes of one Raft entry. `untaken` holds the idempotency records of unhandled events. */
-interface Batch extends Required<DeliveryUpdates> {
+interface Batch extends DeliveryUpdates {
   changes: PersistedChange[];
-  untaken: IdempotencyRecord[];
+  untaken?: IdempotencyRecord[];
+  keyRetentionMs?: number;
 }
 
 export type BatchWriter = (batch: Batch) => Promise<void>;
@@ -28,7 +29,7 @@ export function createGroupCommit(
     const changeLength = change ? measureChange(change, getStoredActor) : 0;
     const added = changeLength + sumLengths([...untaken, ...arrivals, ...settled]);
     if (!open || (added > 0 && open.length + added > MAX_BATCH_LENGTH)) {
-      const batch: Batch = { changes: [], untaken: [], arrivals: [], settled: [] };
+      const batch: Batch = { changes: [] };
       const written = new Promise((resolve) => setImmediate(resolve)).then(() => {
         if (open?.batch === batch) open = undefined;
         return write(batch);
@@ -36,9 +37,9 @@ export function createGroupCommit(
       open = { batch, length: 0, written };
     }
     if (change) open.batch.changes.push(change);
-    open.batch.untaken.push(...untaken);
-    open.batch.arrivals.push(...arrivals);
-    open.batch.settled.push(...settled);
+    if (receipt) (open.batch.untaken ??= []).push(receipt);
+    if (arrivals.length > 0) (open.batch.arrivals ??= []).push(...arrivals);
+    if (settled.length > 0) (open.batch.settled ??= []).push(...settled);
     open.length += added;
     return open.written;
   };
