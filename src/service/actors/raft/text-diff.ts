@@ -3,14 +3,14 @@ import type { TextChange } from '../store/apply-text-diff.ts';
 /*
  * A greedy diff for serialized snapshots. It skips matching text, and after a mismatch it searches
  * nearby for a point where the strings match again. The edits aren't minimal, but applying them to
- * `before` always produces `after`.
+ * the original always produces the target.
  */
 
 /** Strings shorter than this aren't worth diffing. */
 const MIN_LENGTH = 1024;
 
-/** Number of characters compared at a time when skipping matching text. */
-const BLOCK_LENGTH = 4096;
+/** Numbers of characters compared at a time when skipping matching text. */
+const BLOCK_LENGTHS = [16_384, 1024, 32, 1];
 
 /**
  * Length of the substring used to find where the strings match again. `SEARCH_WINDOW` limits how
@@ -23,40 +23,41 @@ const SEARCH_WINDOW = 64 * 1024;
 const MAX_EDITS = 32;
 
 /**
- * Returns the edits that turn `before` into `after`, or `undefined` if `after` is short or the
+ * Returns the edits that turn `original` into `target`, or `undefined` if `target` is short or the
  * edits would insert at least half of it.
  */
-export function diffText(before: string, after: string): TextChange[] | undefined {
-  if (after.length < MIN_LENGTH) return undefined;
-  const changes = computeEdits(before, after);
-  const length = changes.reduce((sum, [, , text]) => sum + text.length, 0);
-  return length < after.length / 2 ? changes : undefined;
-}
-
-function computeEdits(original: string, target: string): TextChange[] {
+export function diffText(original: string, target: string): TextChange[] | undefined {
+  if (target.length < MIN_LENGTH) return undefined;
   const changes: TextChange[] = [];
   // What remains to be compared. V8 doesn't copy the text of a slice.
   let [before, after] = [original, target];
-  for (;;) {
-    const matchLength = measureCommonPrefix(before, after);
+  for (let insertedLength = 0; ;) {
+    const matchLength = measureMatch(before, after, 'prefix');
     [before, after] = [before.slice(matchLength), after.slice(matchLength)];
     if (before === '' && after === '') return changes;
     const [deleteCount, insertCount] =
       (changes.length < MAX_EDITS && findNextMatch(before, after)) ||
       omitCommonSuffix(before, after);
-    changes.push([original.length - before.length, deleteCount, after.slice(0, insertCount)]);
+    insertedLength += insertCount;
+    if (insertedLength >= target.length / 2) return undefined;
+    // Concatenation copies the text. A slice would keep all of `target` in memory as long as the log.
+    const inserted = ` ${after.slice(0, insertCount)}`.slice(1);
+    changes.push([original.length - before.length, deleteCount, inserted]);
     [before, after] = [before.slice(deleteCount), after.slice(insertCount)];
   }
 }
 
-function measureCommonPrefix(a: string, b: string): number {
+/** Returns the length of the common prefix of two strings, or of their common suffix. */
+function measureMatch(a: string, b: string, side: 'prefix' | 'suffix'): number {
   const maxLength = Math.min(a.length, b.length);
-  const isSameBlock = (start: number) =>
-    a.slice(start, start + BLOCK_LENGTH) === b.slice(start, start + BLOCK_LENGTH);
   let length = 0;
-  while (length < maxLength && isSameBlock(length)) length += BLOCK_LENGTH;
-  while (length < maxLength && a.charCodeAt(length) === b.charCodeAt(length)) length++;
-  return Math.min(length, maxLength);
+  const getBlock = (text: string, size: number) => {
+    const start = side === 'prefix' ? length : text.length - length - size;
+    return text.slice(start, start + size);
+  };
+  for (const size of BLOCK_LENGTHS)
+    while (length + size <= maxLength && getBlock(a, size) === getBlock(b, size)) length += size;
+  return length;
 }
 
 /**
@@ -78,14 +79,6 @@ function findNextMatch(before: string, after: string): [number, number] | undefi
 
 /** Returns the lengths of two strings without their common suffix. */
 function omitCommonSuffix(before: string, after: string): [number, number] {
-  let [deleted, inserted] = [before.length, after.length];
-  for (const size of [BLOCK_LENGTH, 1]) {
-    const isSame = () =>
-      before.slice(deleted - size, deleted) === after.slice(inserted - size, inserted);
-    while (Math.min(deleted, inserted) >= size && isSame()) {
-      deleted -= size;
-      inserted -= size;
-    }
-  }
-  return [deleted, inserted];
+  const length = measureMatch(before, after, 'suffix');
+  return [before.length - length, after.length - length];
 }
