@@ -59,9 +59,14 @@ export class HistoryShard {
   add(line: string): void {
     if (this.#bufferedBytes > this.#limits.bytes + FLUSH_THRESHOLD_BYTES) this.#shrinkBuffer();
     const wasBelowThreshold = this.#bufferedBytes < FLUSH_THRESHOLD_BYTES;
-    const text = `\n${line}`;
-    this.#ensureCapacity(3 * text.length);
-    this.#bufferedBytes += this.#buffer.write(text, this.#bufferedBytes);
+    const capacity = this.#bufferedBytes + 1 + 3 * line.length;
+    if (capacity > this.#buffer.length) {
+      const larger = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, capacity));
+      this.#buffer.copy(larger, 0, 0, this.#bufferedBytes);
+      this.#buffer = larger;
+    }
+    this.#buffer[this.#bufferedBytes++] = LINE_BREAK;
+    this.#bufferedBytes += this.#buffer.write(line, this.#bufferedBytes);
     if (wasBelowThreshold && this.#bufferedBytes >= FLUSH_THRESHOLD_BYTES) void this.write();
   }
 
@@ -102,19 +107,11 @@ export class HistoryShard {
     this.#bufferedBytes = this.#buffer.length;
   }
 
-  #ensureCapacity(size: number): void {
-    const { length } = this.#buffer;
-    if (this.#bufferedBytes + size <= length) return;
-    const larger = Buffer.allocUnsafe(Math.max(2 * length, this.#bufferedBytes + size));
-    this.#buffer.copy(larger, 0, 0, this.#bufferedBytes);
-    this.#buffer = larger;
-  }
-
   async #write(): Promise<void> {
     if (this.#bufferedBytes === 0) return;
     const text = this.#buffer.subarray(0, this.#bufferedBytes);
-    // The next batch is likely to have a similar size.
-    this.#buffer = Buffer.allocUnsafe(this.#bufferedBytes);
+    // The next batch is likely to have a similar size, and `add` needs room beyond that.
+    this.#buffer = Buffer.allocUnsafe(Math.min(this.#buffer.length, 2 * this.#bufferedBytes));
     this.#bufferedBytes = 0;
     try {
       await this.#storage.append(text);
