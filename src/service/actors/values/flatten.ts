@@ -56,13 +56,13 @@ export function flattenCommonData(value: unknown, reducers: Reducers): string | 
     return record;
   };
   try {
-    return add(value, 0) < 0
-      ? undefined
-      : JSON.stringify(parts).replace(/[<\u2028\u2029]/g, escape);
+    if (add(value, 0) < 0) return undefined;
+    // Searching for one character is many times faster than a regular expression.
+    return JSON.stringify(parts)
+      .replaceAll('<', '\\u003C')
+      .replaceAll('\u2028', '\\u2028')
+      .replaceAll('\u2029', '\\u2029');
   } catch {
     return undefined; // The value is unsupported, or a proxy threw.
   }
 }
-
-const escape = (character: string) =>
-  `\\u${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
