@@ -64,7 +64,7 @@ export class WorkingCopy {
       for (const key in value) if (isObject(value[key])) copy[key] = this.openTree(value[key]);
     } else {
       // Fake timers can have replaced `Date` with a subclass.
-      copy = Object.setPrototypeOf(new Date(Number(value)), Object.getPrototypeOf(value));
+      copy = Object.setPrototypeOf(new Date(value as object as Date), Object.getPrototypeOf(value));
     }
     this.#track(copy, value, true);
     return copy;
@@ -72,7 +72,11 @@ export class WorkingCopy {
 
   /** Returns an original with the current contents of a value. Only what is new or changed is copied. */
   seal<T>(value: T): T {
-    if (!isObject(value)) return value;
+    return isObject(value) ? this.sealTogether([value])(value) : value;
+  }
+
+  /** Returns a function that seals each of these values, and preserves the references that they share. */
+  sealTogether(values: readonly unknown[]): <T>(value: T) => T {
     const number = ++this.#sealCount;
     try {
       // In a cycle, an object can turn out to have changed after one of its parts referred to it.
@@ -80,7 +84,7 @@ export class WorkingCopy {
         this.#walkCount++;
         this.#assumed = [];
         this.isTree = true;
-        this.#visit(value);
+        for (const value of values) this.#visit(value);
       } while (this.#assumed.some(({ changedIn }) => changedIn === number));
     } catch {
       this.#walkCount++; // A proxy threw, or the value is nested too deeply to be stored.
@@ -91,7 +95,9 @@ export class WorkingCopy {
       const isUnchanged = entry?.walk === this.#walkCount && entry.changedIn !== number;
       return isUnchanged ? entry.original : undefined;
     };
-    return copyData(value, new Map(), substitute, (part, original) => this.#link(part, original));
+    const originals: Copies = new Map();
+    const link = (part: object, original: object) => this.#link(part, original);
+    return (value) => copyData(value, originals, substitute, link);
   }
 
   #link(copy: object, original: object): void {

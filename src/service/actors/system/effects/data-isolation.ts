@@ -10,7 +10,6 @@ import type { SystemActor } from '../../state/system-actor.ts';
 import { type Copies, isKnownConstant } from '../../values/copy-data.ts';
 import { isActor } from '../../values/is-actor.ts';
 import { isEqualData } from '../../values/is-equal-data.ts';
-import { isObject } from '../../values/properties.ts';
 import { WorkingCopy } from '../../values/working-copy.ts';
 import type { ActorTimerScheduler } from './timer-scheduler.ts';
 
@@ -25,7 +24,7 @@ type Actors = ReadonlyMap<string, SystemActor>;
  */
 export class DataIsolation {
   /** The contexts, if they are known to be trees, which are cheaper to copy and to serialize. */
-  trees: ReadonlySet<unknown> = new Set();
+  trees = new Set<unknown>();
   readonly #state: CommittedState;
   readonly #timers: ActorTimerScheduler;
   readonly #getActors: () => Actors;
@@ -57,16 +56,14 @@ export class DataIsolation {
   beginStep(): void {
     this.endStep();
     const working = this.#working;
+    const openTree = (part: object) => (this.trees.has(part) ? working.openTree(part) : undefined);
     const open = (actor: SystemActor) => {
-      const data = getData(actor);
-      if (actor.began) this.#inputs.set(actor, data.input);
-      if (!this.trees.has(data.context)) return setData(actor, working.open(data));
-      const context = working.openTree(data.context);
-      setData(actor, { ...working.open({ ...data, context: undefined }), context });
+      if (actor.began) this.#inputs.set(actor, getCurrentSnapshot(actor).input);
+      mapData(actor, (data) => working.open(data, openTree));
     };
     for (const timer of this.#timers.all) if (timer.event) timer.event = working.open(timer.event);
-    const actors = new Set(this.#getActors().values());
-    for (const actor of actors) open(actor);
+    const actors = this.#getActors();
+    for (const actor of actors.values()) open(actor);
     for (const actor of listEnded(working, actors)) open(actor);
     this.#isOpen = true;
   }
@@ -89,20 +86,19 @@ export class DataIsolation {
   endStep(): void {
     if (!this.#isOpen) return;
     const working = this.#working;
-    const actors = [...this.#getActors().values()];
-    const timers = this.#timers.all.filter(({ event }) => event);
-    const [data, events] = working.seal([
-      actors.map(getData),
-      timers.map(({ event }) => event!),
-    ] as const);
-    actors.forEach((actor, index) => {
+    const actors = this.#getActors();
+    const data: unknown[] = [];
+    for (const actor of actors.values()) data.push(...listData(actor));
+    for (const { event } of this.#timers.all) data.push(event);
+    const seal = working.sealTogether(data);
+    for (const actor of actors.values()) {
       const input = this.#inputs.get(actor);
-      setData(actor, input === undefined ? data[index] : { ...data[index], input });
-    });
-    timers.forEach((timer, index) => (timer.event = events[index]!));
-    this.#close(working.isTree, data);
-    for (const actor of listEnded(working, new Set(actors)))
-      setData(actor, working.seal(getData(actor)));
+      mapData(actor, input === undefined ? seal : (snapshot) => ({ ...seal(snapshot), input }));
+    }
+    for (const timer of this.#timers.all) if (timer.event) timer.event = seal(timer.event);
+    this.#close(working.isTree, actors);
+    for (const actor of listEnded(working, actors))
+      mapData(actor, working.sealTogether(listData(actor)));
   }
 
   /** Ends the step before its result is serialized. */
@@ -141,11 +137,13 @@ export class DataIsolation {
       const successor = Object.assign(successors.get(part) ?? {}, { current });
       successors.set(part, successor).set(current, successor);
     }
-    this.#close(isTree && copies.size === 0, Array.from(this.#getActors().values(), getData));
+    this.#close(isTree && copies.size === 0, this.#getActors());
   }
 
-  #close(isTree: boolean, data: readonly { context?: unknown }[]): void {
-    this.trees = new Set(isTree ? data.map(({ context }) => context).filter(isObject) : []);
+  #close(isTree: boolean, actors: Actors): void {
+    this.trees = new Set();
+    for (const actor of isTree ? actors.values() : [])
+      this.trees.add(getCurrentSnapshot(actor).context);
     this.#isOpen = false;
     this.#working = new WorkingCopy();
     this.#inputs = new Map();
@@ -161,24 +159,29 @@ export class DataIsolation {
   }
 }
 
-/** Returns the part of an actor's snapshot that user code can change. */
-function getData(actor: SystemActor) {
+/** Lists the parts of an actor's snapshot that user code can change. */
+function listData(actor: SystemActor): unknown[] {
   const snapshot = getCurrentSnapshot(actor);
-  return snapshot.machine ? { context: snapshot.context, output: snapshot.output } : snapshot;
+  return snapshot.machine ? [snapshot.context, snapshot.output] : [snapshot];
 }
 
-function setData(actor: SystemActor, data: object): void {
+/** Replaces each part that `listData` lists. */
+function mapData(actor: SystemActor, map: (data: object) => object): void {
   const snapshot = getCurrentSnapshot(actor);
-  replaceSnapshot(actor, snapshot.machine ? { ...snapshot, ...data } : data);
+  if (!snapshot.machine) return replaceSnapshot(actor, map(snapshot));
+  const next = { ...snapshot };
+  next.context = map(snapshot.context);
+  next.output = map(snapshot.output);
+  replaceSnapshot(actor, next);
 }
 
 /** Yields the stopped actors that only a ref leads to, including those that the caller's copying finds. */
-function* listEnded({ uncopied }: WorkingCopy, known: ReadonlySet<object>): Generator<SystemActor> {
+function* listEnded({ uncopied }: WorkingCopy, known: Actors): Generator<SystemActor> {
   for (const part of uncopied)
     if (
       isActor<SystemActor>(part) &&
       isStopped(part) &&
-      !known.has(part) &&
+      known.get(part.sessionId) !== part &&
       getCurrentSnapshot(part)
     )
       yield part;
