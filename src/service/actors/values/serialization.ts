@@ -55,11 +55,11 @@ const TAG_CODE = 0x7f;
  * can be written as JSON. Returns the same value if nothing needs a tag, or `undefined` if the
  * value requires `devalue`.
  *
- * @param trees parts that are known to consist of ordinary objects that occur nowhere else
+ * @param trees parts that never change, and consist of ordinary objects that occur nowhere else
  */
 export function encodeTaggedJson(value: unknown, trees?: ReadonlySet<unknown>): unknown {
   try {
-    return encodeTaggedValue(value, { seen: new Set(), length: 0, trees }, 0, false);
+    return encodeTaggedValue(value, { seen: new Set(), length: 0, count: 0, trees }, 0, false);
   } catch {
     return undefined; // A proxy threw. `pack` reports its path.
   }
@@ -68,12 +68,17 @@ export function encodeTaggedJson(value: unknown, trees?: ReadonlySet<unknown>): 
 /** JSON repeats equal strings and `devalue` does not, so values with more characters than this are packed. */
 const MAX_JSON_LENGTH = 8_000_000;
 
-function encodeTaggedValue(
-  value: unknown,
-  walk: { seen: Set<object>; length: number; trees: ReadonlySet<unknown> | undefined },
-  depth: number,
-  isInTree: boolean,
-): unknown {
+/** The characters in strings and keys, and the number of values. */
+type Size = { length: number; count: number };
+type Walk = Size & { seen: Set<object>; trees: ReadonlySet<unknown> | undefined };
+
+/** The results for the large parts of trees. Those never change, and most outlast the next step. */
+export const encodedParts = new WeakMap<object, Size & { json: unknown; depth: number }>();
+/** A part with fewer values costs less to encode again than to remember. */
+const MIN_REMEMBERED_COUNT = 100;
+
+function encodeTaggedValue(value: unknown, walk: Walk, depth: number, isInTree: boolean): unknown {
+  walk.count++;
   if (typeof value === 'string') {
     walk.length += value.length;
     if (walk.length > MAX_JSON_LENGTH) return undefined;
@@ -89,13 +94,28 @@ function encodeTaggedValue(
   if (typeof value === 'boolean' || value === null) return value;
   if (value === undefined) return `${TAG_PREFIX}u`;
   if (typeof value !== 'object' || depth >= MAX_EVENT_DEPTH) return undefined;
-  const isChecked = isInTree || walk.trees?.has(value) === true;
-  if (!isChecked && (walk.seen.size === walk.seen.add(value).size || !isBasicData(value)))
-    return undefined;
+  if (!isInTree && !walk.trees?.has(value)) {
+    const isNew = walk.seen.size < walk.seen.add(value).size;
+    return isNew && isBasicData(value) ? encodeMembers(value, walk, depth, false) : undefined;
+  }
+  const known = encodedParts.get(value);
+  if (known && depth <= known.depth && walk.length + known.length <= MAX_JSON_LENGTH) {
+    walk.length += known.length;
+    walk.count += known.count;
+    return known.json;
+  }
+  const { length, count } = walk;
+  const json = encodeMembers(value, walk, depth, true);
+  if (!json || walk.count - count < MIN_REMEMBERED_COUNT) return json;
+  encodedParts.set(value, { json, depth, length: walk.length - length, count: walk.count - count });
+  return json;
+}
+
+function encodeMembers(value: object, walk: Walk, depth: number, isInTree: boolean): unknown {
   if (Array.isArray(value)) {
     let items: unknown[] | undefined;
     for (let index = 0; index < value.length; index++) {
-      const encoded = encodeTaggedValue(value[index], walk, depth + 1, isChecked);
+      const encoded = encodeTaggedValue(value[index], walk, depth + 1, isInTree);
       if (encoded === undefined) return undefined;
       if (encoded !== value[index]) (items ??= [...value])[index] = encoded;
     }
@@ -107,7 +127,7 @@ function encodeTaggedValue(
   for (const name in value) {
     const child = (value as Record<string, unknown>)[name];
     walk.length += name.length;
-    const encoded = encodeTaggedValue(child, walk, depth + 1, isChecked);
+    const encoded = encodeTaggedValue(child, walk, depth + 1, isInTree);
     if (encoded === undefined) return undefined;
     if (encoded !== child) (copy ??= { ...value } as Record<string, unknown>)[name] = encoded;
   }
