@@ -1,17 +1,14 @@
 import type { AnyStateMachine } from 'xstate';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
-
-const pathsByMachine = new WeakMap<AnyStateMachine, ReadonlyMap<unknown, string>>();
+import { memoize } from '../../common/memoize.ts';
 
 /**
  * Maps each function and object in a machine's config and implementations to its path, such as
  * `machine.states.paid.entry`. Persisted actors refer to functions by these paths.
  */
-export function indexConfigPaths(machine: AnyStateMachine): ReadonlyMap<unknown, string> {
-  const paths = pathsByMachine.get(machine) ?? collect(machine, 'machine', new Map());
-  pathsByMachine.set(machine, paths);
-  return paths;
-}
+export const indexConfigPaths = memoize((machine: AnyStateMachine): ReadonlyMap<unknown, string> =>
+  collect(machine, 'machine', new Map()),
+);
 
 /** Returns the function or object at a config path, even if that isn't its first use. */
 export function resolveConfigPath(machine: AnyStateMachine, path: string): unknown {

@@ -233,29 +233,27 @@ export function serializeActorState(
   const json = ended?.size || tasks?.length ? undefined : encodeTaggedJson(definedFields, trees);
   if (json === definedFields) return JSON.stringify(json);
   if (json !== undefined && allowTaggedJson) return `${TAGGED_JSON_PREFIX}${JSON.stringify(json)}`;
-  const reducers = {
-    Place: (part: any) =>
-      typeof (part?.transition ?? part) === 'function' && indexConfigPaths(machine).get(part),
-    Snapshot: (part: unknown) =>
-      isMachineSnapshot(part) && isStateMachine(part.machine) && getSnapshotFields(machine, part),
-  };
   // A promise may return a class instance, such as a `Response`, as long as the machine doesn't put it in its context.
   // The instance still reaches the arguments of tasks, the journal, and the snapshot of the finished promise.
   const bestEffort = new Set<unknown>([tasks, journal]);
   for (const [, child] of listDescendants(snapshot))
     if (child.began && child.status !== 'active') bestEffort.add(child);
-  const reduceActor = (part: unknown) => {
-    if (!isActor<SystemActor>(part)) return false;
-    if (part.isPromise) bestEffort.add(getCurrentSnapshot(part));
-    return createReference(part, ended);
+  const reducers = {
+    Actor: (part: unknown) => {
+      if (!isActor<SystemActor>(part)) return false;
+      if (part.isPromise) bestEffort.add(getCurrentSnapshot(part));
+      return createReference(part, ended);
+    },
+    Place: (part: any) =>
+      typeof (part?.transition ?? part) === 'function' && indexConfigPaths(machine).get(part),
+    Snapshot: (part: unknown) =>
+      isMachineSnapshot(part) && isStateMachine(part.machine) && getSnapshotFields(machine, part),
   };
+  if (ended) Object.assign(definedFields, { ended });
   try {
     const isBestEffort = (part: object) => bestEffort.has(part);
-    return pack(
-      { ...definedFields, ...(ended && { ended }) },
-      { Actor: reduceActor, ...reducers },
-      { isBestEffort, onLoss, marksInstances: Boolean(tasks?.length) },
-    );
+    const marksInstances = Boolean(tasks?.length);
+    return pack(definedFields, reducers, { isBestEffort, onLoss, marksInstances });
   } catch (error) {
     const { path, shortPath, message, value: part } = ValueError.at('', error);
     const child = /.*\.children(?:\.|\[")(.+?)(?:"\])?\.src\b/.exec(path)?.[1];
@@ -415,11 +413,8 @@ export function deserializeActorState(
 export function getPersistedActorSnapshot(actor: SystemActor): PersistedActorSnapshot {
   const { sessionId, logic, began } = actor;
   if (!isStateMachine(logic)) {
-    return omitUndefined({
-      ...(actor.getPersistedSnapshot() as PersistedActorSnapshot),
-      sessionId,
-      began,
-    });
+    const persisted = actor.getPersistedSnapshot() as PersistedActorSnapshot;
+    return omitUndefined({ ...persisted, sessionId, began });
   }
   const snapshot = getCurrentSnapshot(actor);
   const { status, value, context, output, error } = snapshot;
