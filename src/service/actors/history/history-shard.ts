@@ -56,17 +56,19 @@ export class HistoryShard {
     this.#onWriteResult = onWriteResult;
   }
 
-  add(line: string): void {
+  /** Adds one line, which can come in two parts. */
+  add(head: string, tail = ''): void {
     if (this.#bufferedBytes > this.#limits.bytes + FLUSH_THRESHOLD_BYTES) this.#shrinkBuffer();
     const wasBelowThreshold = this.#bufferedBytes < FLUSH_THRESHOLD_BYTES;
-    const capacity = this.#bufferedBytes + 1 + 3 * line.length;
+    const capacity = this.#bufferedBytes + 1 + 3 * (head.length + tail.length);
     if (capacity > this.#buffer.length) {
       const larger = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, capacity));
       this.#buffer.copy(larger, 0, 0, this.#bufferedBytes);
       this.#buffer = larger;
     }
     this.#buffer[this.#bufferedBytes++] = LINE_BREAK;
-    this.#bufferedBytes += this.#buffer.write(line, this.#bufferedBytes);
+    for (const text of [head, tail])
+      this.#bufferedBytes += this.#buffer.write(text, this.#bufferedBytes);
     if (wasBelowThreshold && this.#bufferedBytes >= FLUSH_THRESHOLD_BYTES) void this.write();
   }
 

@@ -190,7 +190,7 @@ function addActorAndHistory(
   if (storage.history.events > 0 && happened !== undefined) {
     recordOrWarn(id, actor.version, log, () => {
       // JSON escapes the characters that PostgreSQL cannot store.
-      const data = JSON.stringify(storage.encodeHistoryEntry(actor, change));
+      const data = JSON.stringify(storage.encodeHistoryEntry(actor, change).join(''));
       (changes.history ??= []).push([rowId, actor.version, data]);
     });
   }
