@@ -33,11 +33,11 @@ export function* splitMapSnapshot(
     texts.push(text);
     characters += text.length;
   }
-  const { version, historyBytes, rarelyReplacedBytes } = state;
+  const { version, historyBytes, isOftenOverwritten } = state;
   const rest = {
     version,
     historyBytes,
-    rarelyReplacedBytes,
+    isOftenOverwritten,
     entries: texts.map((text) => JSON.parse(text)),
   };
   yield JSON.stringify({ incarnation, snapshot: { [KEY]: rest } });

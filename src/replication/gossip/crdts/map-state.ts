@@ -49,10 +49,10 @@ export function mergeMapState<L extends MapLog>(log: L, state: MapState): L {
  * the entries that it counts, so nothing would ever repair a damaged one from a disk or a peer.
  */
 export function isMapState(value: unknown): value is MapState {
-  const { version, historyBytes = 0, rarelyReplacedBytes = 0, entries } = Object(value) as MapState;
+  const { version, historyBytes = 0, entries } = Object(value) as Partial<MapState>;
   return (
     isVersionVector(version) &&
-    [historyBytes, rarelyReplacedBytes].every(Number.isFinite) &&
+    Number.isFinite(historyBytes) &&
     Array.isArray(entries) &&
     // A map that has dropped entries has a key, or lists a placeholder if all keys have expired.
     entries.length > 0 &&

@@ -6,24 +6,30 @@ export interface Weights {
   current: number;
   /** All writes that have been replaced, or that lost on arrival. It only grows. */
   replaced: number;
-  /** All entries, including dropped ones. A state carries this and the next number. */
+  /** All entries, including dropped ones. A state carries this and the next field. */
   history: number;
-  /** The replaced writes among them, or `undefined` from the time that a map is often overwritten. */
-  rarelyReplaced: number | undefined;
+  /** Set permanently once a map that fits in half of its memory limit has had many overwrites. */
+  isOftenOverwritten: boolean;
 }
 
 /** The weights that survive a restart, as a map's state carries them. */
 export interface StoredWeights {
   historyBytes?: number | undefined;
-  rarelyReplacedBytes?: number | undefined;
+  /** Absent in the states of the last release, which only an often overwritten map produced. */
+  isOftenOverwritten?: boolean | undefined;
 }
 
-export const toStoredWeights = ({ history, rarelyReplaced }: Weights) => ({
+export const toStoredWeights = ({ history, isOftenOverwritten }: Weights) => ({
   historyBytes: history,
-  ...(rarelyReplaced !== undefined && { rarelyReplacedBytes: rarelyReplaced }),
+  isOftenOverwritten,
 });
 
-export const NO_WEIGHTS: Weights = { current: 0, replaced: 0, history: 0, rarelyReplaced: 0 };
+export const NO_WEIGHTS: Weights = {
+  current: 0,
+  replaced: 0,
+  history: 0,
+  isOftenOverwritten: false,
+};
 
 /** The approximate memory of a register and its log entry, apart from the key and the value. */
 const WRITE_BYTES = 440;

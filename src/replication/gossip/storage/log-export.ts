@@ -14,6 +14,7 @@ export interface LogExport {
     map?: StoredWeights & { nextExpiryMs: number | null };
     items: Iterable<unknown>;
   };
+  isOftenOverwritten(log: ReplicatedLog): boolean;
   /** Returns the time of the oldest write. Set if a checkpoint omits deleted, replaced, and expired values. */
   getOldestMs: ((ranges: readonly EntryRange[]) => number) | undefined;
 }
@@ -43,6 +44,7 @@ export function createLogExport(value: ReplicatedValue<any, any>): LogExport {
         items: getMapState(log as MapLog) as unknown as Iterable<unknown>,
       };
     },
+    isOftenOverwritten: (log) => erases && (log as MapLog).values.weights.isOftenOverwritten,
     getOldestMs: erases ? getOldestMs : undefined,
   };
 }

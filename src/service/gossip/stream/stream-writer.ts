@@ -127,6 +127,9 @@ export class StreamWriter {
     if (this.#erases && tailEntries > factor * maxEntries) return true;
     if (position - Math.max(checkpointSeq, state.first) > (factor * MAX_STREAM_MESSAGES) / 2)
       return true;
+    // A start merges the tail in one step, so it can't tell that the map became often overwritten.
+    const isUnmarked = isHub && !checkpoint?.map?.isOftenOverwritten;
+    if (isUnmarked && this.#node.logExport.isOftenOverwritten(this.#node.getLog())) return true;
     const now = wallClock() - (isHub ? 0 : FOLLOWER_DELAY_MS);
     const isRecent = Math.abs(now - (checkpoint?.at ?? 0)) < MIN_CHECKPOINT_AGE_MS;
     return this.#erases && !isRecent && now > staleAt + MAX_HISTORY_MS;

@@ -42,7 +42,6 @@ function startCluster(value: ReplicatedValue<any, any> = map) {
     overwrite(count: number, length?: number) {
       for (let index = 0; index < count; index++) putText('busy', length);
     },
-    getLogBytes: () => cluster.getStatus(writer).logBytes,
     fill(length?: number) {
       let count = 0;
       while (putText(count, length)) count++;
@@ -122,7 +121,6 @@ it('a full map stays full, and accepts the same overwrites, after a restart or a
     }
     disrupted[event]();
     const probe = (cluster: typeof steady) => [cluster.putText('new'), cluster.putText(0)];
-    if (event === 'restart') expect(disrupted.getLogBytes()).toBe(steady.getLogBytes());
     expect(probe(disrupted)).toEqual(probe(steady));
   });
   const examples = [
