@@ -20,7 +20,7 @@ export function findReusedNames(version: Omit<ParsedVersion, 'reused' | 'isMarke
   const dropped = Object.entries(previous?.renamed ?? {}).flatMap(([old, next]) => {
     const isTaken = Object.entries(added).some(([name, to]) => to === old && name !== next);
     if (next === null || isWithin(old, next) || isWithin(next, old)) return [];
-    return has(old) && !Object.hasOwn(renamed, old) && !isTaken ? { old, next } : [];
+    return has(old) && renamed[old] !== next && !isTaken ? { old, next } : [];
   });
   // The old name is back, the new name is gone, or the entry continues a cycle or an undone entry.
   const isUndone = ({ old, next }: (typeof dropped)[number], seen: string[]): boolean =>
