@@ -413,7 +413,9 @@ export function deserializeActorState(
 export function getPersistedActorSnapshot(actor: SystemActor): PersistedActorSnapshot {
   const { sessionId, logic, began } = actor;
   if (!isStateMachine(logic)) {
-    const persisted = actor.getPersistedSnapshot() as PersistedActorSnapshot;
+    const persisted = logic.getPersistedSnapshot(
+      getCurrentSnapshot(actor),
+    ) as PersistedActorSnapshot;
     return omitUndefined({ ...persisted, sessionId, began });
   }
   const snapshot = getCurrentSnapshot(actor);

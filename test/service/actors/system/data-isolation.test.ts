@@ -71,7 +71,7 @@ function createWorld() {
       report: async ({ context, event, self }: any, params: any) => {
         const lines = [show(context.items), show(params.items)];
         const key = event.item.name;
-        keep(event, self.getSnapshot().context);
+        keep(event, self.getSnapshot().context, self.getPersistedSnapshot().context);
         await wait();
         self.send(keep({ type: 'note', lines, key }));
         vandalize(lines);
