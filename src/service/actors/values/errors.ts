@@ -4,6 +4,7 @@ import {
   findErrorPrototype,
   getKnownErrorPrototype,
   hasLineage,
+  isNamesake,
   isPrivateNodeError,
   registerErrorPrototype,
 } from './error-classes.ts';
@@ -146,7 +147,7 @@ function watchInstanceof(): void {
   const original = Error[Symbol.hasInstance];
   function value(this: ErrorConstructor, candidate: object): boolean {
     const id = storedClasses.get(candidate);
-    if (id?.isClaimed && original.call(Error, this.prototype)) {
+    if (id?.isClaimed && original.call(Error, this.prototype) && !isNamesake(this.prototype, id)) {
       registerErrorPrototype(this.prototype);
       setNearestClass(candidate, id);
     }

@@ -64,7 +64,9 @@ test.each(['its request', 'a step after a restart'])(
         return `Code ${this.code}`;
       }
     }
+    const library = { DeclinedError: class DeclinedError extends HttpError {} };
     const classify = (error: unknown) => [
+      error instanceof library.DeclinedError,
       error instanceof OtherError,
       error instanceof HttpError,
       error instanceof RangeError,
@@ -81,7 +83,7 @@ test.each(['its request', 'a step after a restart'])(
       boxes.restart();
       await boxes.send('1', { type: 'look' });
     }
-    expect(boxes.view('1').context).toMatchObject({ seen: [false, true, false, 'Code 7'] });
+    expect(boxes.view('1').context).toMatchObject({ seen: [false, false, true, false, 'Code 7'] });
     expect(scans).toEqual([]);
   },
 );
