@@ -17,15 +17,21 @@ export function refuseIgnoredActions(actor: AnyActor): void {
     const { exec, type } = action;
     if (!exec) throw createMissingActionError(type, logic);
     if (type?.startsWith('xstate.')) return execute(action);
-    action.exec = (info, params) =>
-      assertNoReturnedAction(exec.call(action, info, params), () => {
-        const { actions } = getImplementations(logic);
-        const name = Object.keys(actions).find((key) => actions[key] === exec);
-        const subject = name
-          ? `Action ${quote(name)}`
-          : `An inline action for ${quote(info.event.type)}`;
-        return `${subject} in machine "${logic.id}"`;
-      });
+    action.exec = (info, params) => {
+      const check = (result: unknown) =>
+        assertNoReturnedAction(result, () => {
+          const { actions } = getImplementations(logic);
+          const name = Object.keys(actions).find((key) => actions[key] === exec);
+          const subject = name
+            ? `Action ${quote(name)}`
+            : `An inline action for ${quote(info.event.type)}`;
+          return `${subject} in machine "${logic.id}"`;
+        });
+      const result: unknown = exec.call(action, info, params);
+      // Nothing else holds the promise of an async function, so its rejection stays unhandled.
+      if (exec.constructor.name === 'AsyncFunction') void (result as Promise<unknown>).then(check);
+      else check(result);
+    };
     execute(action);
   };
 }

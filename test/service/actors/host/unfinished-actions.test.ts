@@ -56,11 +56,15 @@ test.each<[string, (args: any) => unknown]>([
   },
 );
 
-test('an action that returns a built-in action fails its machine', async () => {
-  const actions = { store: () => assign({ isPaid: true }) };
+test.each([
+  ['an action', () => assign({ isPaid: true })],
+  ['an async action', async () => assign({ isPaid: true })],
+])('%s that returns a built-in action fails its machine', async (_, store) => {
+  const actions = { store };
   const machine = createMachine({ on: { pay: { actions: 'store' } } }, { actions });
   const orders = new ActorHostFixture(machine);
   await orders.send('1', { type: 'pay' });
+  await new Promise(setImmediate);
   expect(orders.view('1')).toMatchObject({
     status: 'error',
     error: expect.stringContaining('machine.actions.store returns assign(…)'),
