@@ -140,3 +140,17 @@ it.each([2.5, 4, 5])(
     expect([cluster.putText('new'), cluster.putText('busy')]).toEqual([false, true]);
   },
 );
+
+it('a large map with many small overwrites accepts as many more after a restart', () => {
+  const counts = [false, true].map((restarts) => {
+    const cluster = startCluster();
+    for (let key = 0; key < 80; key++) cluster.putText(key);
+    cluster.overwrite(400, 1);
+    if (restarts) cluster.restart();
+    let count = 0;
+    while (cluster.putText('busy', 1)) count++;
+    return count;
+  });
+  expect(counts[0]).toBeGreaterThan(0);
+  expect(counts[1]).toBe(counts[0]);
+});
