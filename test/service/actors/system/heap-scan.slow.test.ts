@@ -64,7 +64,7 @@ test.each(['its request', 'a step after a restart'])(
         return `Code ${this.code}`;
       }
     }
-    const library = { DeclinedError: class DeclinedError extends HttpError {} };
+    const library = { DeclinedError: class extends HttpError {} };
     const classify = (error: unknown) => [
       error instanceof library.DeclinedError,
       error instanceof OtherError,
