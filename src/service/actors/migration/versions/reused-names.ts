@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { applyRenames } from '../outline/names.ts';
 import type { ParsedVersion } from './entry-scopes.ts';
 import { findState, isWithin } from './merged-states.ts';
@@ -10,29 +11,43 @@ import { findState, isWithin } from './merged-states.ts';
 /** Ends the likely new name of an element that needs an entry. No machine has such a name. */
 export const UNCONFIRMED = '\0';
 
-/** If a name may have regained an earlier meaning, returns the likely new name of each name involved. */
-export function findReusedNames(version: Omit<ParsedVersion, 'reused' | 'isMarker'>) {
+/**
+ * If a name may have regained an earlier meaning, returns the likely new name of each name involved.
+ *
+ * @param from the number of the actor's version
+ */
+export function findReusedNames(version: Omit<ParsedVersion, 'reused' | 'isMarker'>, from: number) {
   const { previous, outline, renamed, added } = version;
-  const had = (name: string) => previous && findState(previous.outline, name);
+  // The store can remove the previous version if the one before it has the same entries. One such
+  // version is enough for each test below, so that a removal never starts a wait.
+  const earlier: ParsedVersion[] = [];
+  for (let at = previous; at && isDeepStrictEqual(at.renamed, previous?.renamed); at = at.previous)
+    if (earlier.at(-1)?.number !== from) earlier.push(at);
+  const had = (name: string) => earlier.some((other) => findState(other.outline, name));
+  const lacked = (name: string) => earlier.some((other) => !findState(other.outline, name));
   const has = (name: string) => findState(outline, name);
   const isUnmapped = (name: string) =>
     !Object.hasOwn(renamed, name) && applyRenames(added, name) === name;
-  const dropped = Object.entries(previous?.renamed ?? {}).flatMap(([old, next]) => {
-    const isTaken = Object.entries(added).some(([name, to]) => to === old && name !== next);
-    if (next === null || isWithin(old, next) || isWithin(next, old)) return [];
-    return has(old) && renamed[old] !== next && !isTaken ? { old, next } : [];
+  const dropped = new Map(
+    Object.entries(previous?.renamed ?? {}).filter(([old, next]) => {
+      const isTaken = Object.entries(added).some(([name, to]) => to === old && name !== next);
+      if (next !== null && (isWithin(old, next) || isWithin(next, old))) return false;
+      return has(old) && renamed[old] !== next && !isTaken;
+    }),
+  );
+  const undone = [...dropped.keys()].flatMap((first) => {
+    const chain: [old: string, next: string][] = [];
+    let last = first;
+    for (let next; (next = dropped.get(last)) && chain.length < dropped.size; last = next)
+      chain.push([last, next]);
+    const isCycle = chain.some(([, next]) => next === first);
+    const isLastGone = had(last) && !has(last) && isUnmapped(last);
+    // A name that returns is just a new element, unless its successor had to make room for it.
+    const isFirstBack = lacked(first) && chain.some(([, next]) => dropped.has(next) && had(next));
+    return isCycle || isLastGone || isFirstBack ? chain : [];
   });
-  // The old name is back, the new name is gone, or the entry continues a cycle or an undone entry.
-  const isUndone = ({ old, next }: (typeof dropped)[number], seen: string[]): boolean =>
-    !had(old) ||
-    (had(next) && !has(next) && isUnmapped(next)) ||
-    seen.includes(old) ||
-    dropped.some((entry) => entry.next === old && isUndone(entry, [...seen, old]));
-  const undone = dropped.filter((entry) => isUndone(entry, []));
-  const inverse = Object.fromEntries(undone.map(({ old, next }) => [next, old]));
-  const names = undone
-    .flatMap(({ old, next }) => [old, next])
-    .filter((name) => had(name) && isUnmapped(name));
+  const inverse = Object.fromEntries(undone.map(([old, next]) => [next, old]));
+  const names = undone.flat().filter((name) => had(name) && isUnmapped(name));
   return new Map(names.some(has) ? names.map((name) => [name, applyRenames(inverse, name)]) : []);
 }
 
