@@ -1,4 +1,4 @@
-import { isRpcError } from '../../node/api/rpc-error.ts';
+import { isRpcError, type RpcError } from '../../node/api/rpc-error.ts';
 
 /**
  * Random suffix, generated once because generating it adds about 10% to the cost of an event.
@@ -21,8 +21,8 @@ export function uniqueId(): string {
 export const GENERATED_KEY_PREFIX = 'maelstate.';
 
 /**
- * Returns an idempotency key for the attempts of one call. It ends with the time, so a service can
- * drop it early, and still recognize an attempt that comes too late.
+ * Returns an idempotency key for the attempts of one call. It ends with the service's time, so the
+ * service can drop it early, and still recognize an attempt that comes too late.
  */
 export const generateKey = (now = Date.now()): string =>
   `${GENERATED_KEY_PREFIX}${uniqueId()}.${Math.floor(now)}`;
@@ -31,12 +31,49 @@ export const generateKey = (now = Date.now()): string =>
 export const getKeyTime = (key = ''): number =>
   Number(/^maelstate\.\w{33,}\.(\d+)$/.exec(key)?.[1]);
 
+/** How far a key's time can be from the owner's clock when the first attempt arrives. */
+export const KEY_TOLERANCE_MS = 10_000;
+
+const MAX_REPLACED_KEYS = 3;
+
 /**
- * Gives a request a key without a time if the owner refused its generated key as too old, as it does
- * if this process's clock is hours behind. No attempt of the request may be in flight.
+ * Ends the text of a refusal, because an older node forwards only an error's code and text. No machine's
+ * error can be mistaken for it, because a machine doesn't know the key.
  */
-export function replaceRefusedKey(body: { type: string; key?: unknown }, error: unknown): boolean {
-  const isRefused = isRpcError(error, 'key-already-exists') && getKeyTime(`${body.key}`) >= 0;
-  if (isRefused) body.key = uniqueId();
-  return isRefused;
+export const formatRefusal = (key: unknown, now: number | ''): string =>
+  `Key ${key} was refused at ${now}`;
+
+/** Returns the owner's time if the error refuses this key for its time, or else `NaN`. */
+export const getRefusalTime = (key: unknown, error: unknown): number =>
+  isRpcError(error) ? parseInt(error.message.split(formatRefusal(key, ''))[1] ?? '') : NaN;
+
+/** Gives generated keys the service's time, which it learns from the owner's refusals. */
+export class KeyClock {
+  #offsetMs = 0;
+
+  generateKey(): string {
+    return generateKey(Date.now() + this.#offsetMs);
+  }
+
+  /** Calls `send`, and calls it again with a new key in `body` if no attempt with a refused key can apply. */
+  async run<T>(body: { type: string; key?: unknown }, send: () => Promise<T>): Promise<T> {
+    if (this.#offsetMs !== 0 && getKeyTime(`${body.key}`) >= 0) body.key = this.generateKey();
+    for (let replaced = 0; ; replaced++) {
+      const [date, tick] = [Date.now(), performance.now()];
+      try {
+        return await send();
+      } catch (error) {
+        const now = getRefusalTime(body.key, error);
+        if (Number.isNaN(now)) throw error;
+        this.#offsetMs = now - Date.now();
+        // One clock can be set back, the other can miss a suspension, and a test can freeze both.
+        const elapsedMs = Math.max(Date.now() - date, performance.now() - tick) || Infinity;
+        // A refused retry is final too if its key was already too old when the first attempt left.
+        const wasNeverValid = getKeyTime(`${body.key}`) + KEY_TOLERANCE_MS < now - elapsedMs;
+        if (replaced === MAX_REPLACED_KEYS || !((error as RpcError).isDefinite || wasNeverValid))
+          throw error;
+        body.key = generateKey(now);
+      }
+    }
+  }
 }

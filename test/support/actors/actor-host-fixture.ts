@@ -142,7 +142,6 @@ export class ActorHostFixture {
       machine: this.machine,
       module: this.module,
       retentionMs: this.retentionMs,
-      keyRetentionMs: this.keyRetentionMs,
       directory: this.directory,
       promiseMetrics: this.promiseMetrics,
       sharedLimits: this.sharedLimits,

@@ -2,7 +2,7 @@ import type { Log } from '../../../node/api/log.ts';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
 import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import { generateKey, replaceRefusedKey } from '../../common/unique-id.ts';
+import { getRefusalTime, KeyClock } from '../../common/unique-id.ts';
 import { ACTOR_COMMANDS, rulesOutEarlierAttempts } from '../../common/retry-outcome.ts';
 import { ActorReader, type ActorStore } from './actor-reader.ts';
 import {
@@ -93,6 +93,7 @@ export class ActorRequestHandler {
   readonly #slowRequests = new Map<string, Promise<object>>();
   /** Functions that undo the constructor's process-wide registrations. */
   readonly #unregister: (() => void)[] = [];
+  readonly #keyClock = new KeyClock();
   #reader: ActorReader | undefined;
   #session: OwnerSession | undefined;
   #remoteOwner: ActorOwner | undefined;
@@ -231,15 +232,23 @@ export class ActorRequestHandler {
     return result;
   }
 
+  /** Only the node that generates a key can replace it. */
+  #route(source: string, request: ActorRequestBody): Promise<object> {
+    if (!isOwnerRequest(request) || request.key !== undefined) return this.#send(source, request);
+    return this.#keyClock.run(request, () => {
+      delete request.repeated_after_ms;
+      return this.#send(source, request);
+    });
+  }
+
   /** Serves a request on this node if possible, and otherwise forwards it. Retries during a failover. */
-  async #route(source: string, request: ActorRequestBody): Promise<object> {
+  async #send(source: string, request: ActorRequestBody): Promise<object> {
     const backend = this.#backend;
     const isCommand = isOwnerRequest(request);
     if (request.type === 'drop' && this.#reader && !this.#session) await this.#findLiveOwner();
     const startedAt = backend.now();
     const deadline = startedAt + REQUEST_TIMEOUT_MS;
     const clientAgeMs = isCommand ? request.repeated_after_ms : undefined;
-    const hasNoKey = isCommand && request.key === undefined;
     /** Set once an attempt has timed out. That attempt may have been applied, even if later ones fail. */
     let timeoutError: unknown;
     const attemptIds: string[] = [];
@@ -251,7 +260,7 @@ export class ActorRequestHandler {
         if (isCommand && this.#session) return await this.#session.serve(request);
         return unwrapReply(await this.#forward(source, request, attemptIds));
       } catch (error) {
-        if (hasNoKey && !timeoutError && replaceRefusedKey(request, error)) continue;
+        if (isCommand && getRefusalTime(request.key, error) >= 0) throw error;
         const isTimeout = isRpcError(error, 'timeout');
         if (isTimeout) timeoutError = error;
         // Decide this after the attempt, because `#forward` adds an idempotency key to the request.
@@ -291,7 +300,7 @@ export class ActorRequestHandler {
       return backend.forward(node, request as Body, REQUEST_TIMEOUT_MS, source);
     }
     // An idempotency key makes a retry safe if the response is lost.
-    request.key ??= generateKey();
+    request.key ??= this.#keyClock.generateKey();
     const id = crypto.randomUUID();
     const passedOn = { token, id, ...(attemptIds.length > 0 && { replaces: [...attemptIds] }) };
     attemptIds.push(id);

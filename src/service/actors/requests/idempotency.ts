@@ -15,13 +15,10 @@ import {
   parseStoredKey,
 } from '../store/idempotency-keys.ts';
 import { memoize } from '../../common/memoize.ts';
-import { getKeyTime } from '../../common/unique-id.ts';
+import { getKeyTime, KEY_TOLERANCE_MS } from '../../common/unique-id.ts';
 
 /** How long an earlier attempt of a request is assumed to remain in flight. */
 const MAX_IN_FLIGHT_MS = 60_000;
-
-/** A generated key is evicted early only if its time was at most this far ahead when it was stored. */
-export const MAX_CLOCK_LEAD_MS = 10_000;
 
 /**
  * Records a request that has an idempotency key. It is committed atomically with the request's
@@ -32,7 +29,7 @@ export interface IdempotencyRecord {
   key: string;
   /** A digest of the request, used to detect reuse of the key for a different request. */
   asked: string;
-  /** Makes a generated key last like a chosen one: its first attempt can still arrive, or its time is wrong. */
+  /** Makes a generated key last like a chosen one: another attempt can still arrive, or its time is wrong. */
   isRetry?: true;
 }
 
@@ -47,7 +44,7 @@ export function createIdempotencyRecord(
   const text = toCanonicalJson([type, event, input, packed]);
   const asked = hash('sha256', text, 'base64url').slice(0, 12);
   const record = { key: encodeStoredKey(id, key), asked };
-  const canEvict = ageMs === undefined && getKeyTime(key) <= now + MAX_CLOCK_LEAD_MS;
+  const canEvict = ageMs === undefined && Math.abs(getKeyTime(key) - now) <= KEY_TOLERANCE_MS;
   return canEvict || !isGeneratedKey(record.key) ? record : { ...record, isRetry: true };
 }
 

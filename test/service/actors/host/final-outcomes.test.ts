@@ -1,9 +1,10 @@
-import { expect, test } from '@jest/globals';
+import assert from 'node:assert/strict';
+import { expect, jest, test } from '@jest/globals';
 import { VersionedMap } from 'maelstate/raft';
 import { assign, createMachine } from 'xstate';
 import type { ReplicatedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
-import { generateKey } from '../../../../src/service/common/unique-id.ts';
+import { generateKey, getRefusalTime } from '../../../../src/service/common/unique-id.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
@@ -11,11 +12,12 @@ import { runs } from '../../../support/runs.ts';
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
-/** These four are from the manual. */
+/** These three are from the manual. */
 const RETENTION_MS = 24 * HOUR;
 const DELETED_RETENTION_MS = 8 * HOUR;
 const FLOOD_SIZE = 50_000;
-const MAX_CLOCK_LEAD_MS = 10_000;
+
+const TOLERANCE_MS = 10_000;
 
 const { service } = actorStore;
 
@@ -103,6 +105,18 @@ class World {
     while (this.fixture.state.actors.has(id)) await this.fixture.end(id);
   }
 
+  /** Sends a first attempt before any retry, so that a refusal gives it a key with the service's time. */
+  async attemptAlone(request: Request) {
+    const result = await this.attempt(request);
+    const now = getRefusalTime(this.#keys.get(request), result.reply);
+    const isSkewed = request.isGenerated && Math.abs(this.skewMs) > TOLERANCE_MS;
+    assert.equal(now, isSkewed ? this.fixture.now : NaN);
+    if (!isSkewed) return result;
+    assert.ok(!result.isApplied && result.reply.isDefinite);
+    this.#keys.set(request, generateKey(now));
+    return this.attempt(request);
+  }
+
   /** Returns the response or the error, and whether the attempt had an effect. */
   async attempt(request: Request, ageMs?: number) {
     const { fixture, paid } = this;
@@ -148,7 +162,10 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
   const promises = new Map<Request, Promised>();
   const firstSentAt = new Map<Request, number>();
   const arrivedFirstAttempts = new Set<Request>();
-  const countsAsChosen = ({ isGenerated }: Request) => !isGenerated || skewMs > MAX_CLOCK_LEAD_MS;
+  /** The error in each key's time. It remains only if a retry overtook the first attempt. */
+  const keySkews = new Map<Request, number>();
+  const countsAsChosen = (request: Request) =>
+    !request.isGenerated || (keySkews.get(request) as number) > TOLERANCE_MS;
   let floods = 0;
   await world.pass(100 * HOUR); // No erasure is due in the first hours after the epoch.
   await fixture.start('busy');
@@ -170,17 +187,25 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
       const isRetry = attempt !== 'first';
       const isCopy = !isRetry && arrivedFirstAttempts.has(request);
       if (!isRetry) arrivedFirstAttempts.add(request);
-      const { reply, isApplied } = await world.attempt(request, ageMs);
+      if (isFirst) keySkews.set(request, isRetry || Math.abs(skewMs) <= TOLERANCE_MS ? skewMs : 0);
+      const keyAgeMs = elapsedMs - (keySkews.get(request) as number);
+      const isTimely = Math.abs(keyAgeMs) <= TOLERANCE_MS;
+      const { reply, isApplied } = await (isFirst && !isRetry
+        ? world.attemptAlone(request)
+        : world.attempt(request, ageMs));
       const promised = promises.get(request);
-      // The client sends only one first attempt. A copy looks like a new request once its key is gone.
-      const isExcused = isCopy && !countsAsChosen(request) && promised?.mayBeEvicted(floods);
+      // The client sends only one first attempt. A prompt copy looks like a new request once its key is gone.
+      const isExcused =
+        isCopy && isTimely && !countsAsChosen(request) && promised?.mayBeEvicted(floods);
       const isPromised = promised !== undefined && now < promised.until && !isExcused;
       if (isApplied && isPromised) throw new Error(`${request.name} was applied after its outcome`);
-      const mayBeOld = request.isGenerated && elapsedMs - skewMs >= DELETED_RETENTION_MS - MINUTE;
+      const mayBeOld = request.isGenerated && keyAgeMs >= DELETED_RETENTION_MS - MINUTE;
       if (reply.code === 0 && !(isRetry && (mayBeOld || (request.isGenerated && floods > 1))))
         throw reply;
-      if (reply.code === 21 && (isRetry || !mayBeOld)) throw reply;
-      const isRefused = reply.code === 0 || reply.code === 21;
+      const isUntimely = request.isGenerated && !isRetry && !isTimely;
+      if (reply.code === 21 || (reply.code === 14 && !isUntimely)) throw reply;
+      if (isApplied && isUntimely) throw new Error(`${request.name} was applied at the wrong time`);
+      const isRefused = reply.code === 0;
       if (!isRefused && isFirst && request.type === 'send' && isApplied !== world.isOpen)
         throw new Error(`The guard did not decide the first attempt of ${request.name}`);
       const isFinal = isApplied || (request.isGenerated && isRetry && !(reply instanceof Error));
@@ -204,7 +229,7 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
 
 const steps = fc.array(step, { minLength: 10, maxLength: 40, size: 'max' });
 
-const skew = fc.constantFrom(0, 0, 0, 9000, -MINUTE, HOUR, -30 * HOUR);
+const skew = fc.constantFrom(0, 0, 0, 9000, 15_000, -MINUTE, HOUR, 30 * HOUR, -30 * HOUR);
 
 test('no attempt has an effect after its outcome was reported, whatever is delayed, deleted, or evicted', async () => {
   const property = fc.asyncProperty(steps, skew, (sample, skewMs) =>
@@ -230,7 +255,6 @@ test.each<[string, Step[]]>([
   ['traffic after an unhandled retry', [retry, 'toggle', flood, flood, first]],
   ['expiry after a retry', ['toggle', retry, day, chosenFlood, day, chosenFlood, retry]],
   ['traffic before a delayed retry', ['toggle', first, flood, flood, { hours: 1 }, delayed]],
-  ['expiry before a first attempt', ['toggle', retry, day, chosenFlood, day, chosenFlood, first]],
   ['an erasure', [unhandled, { hours: 1 }, 'toggle', send, long, long, 'delete', brief, send]],
 ])('the oracle finds the key that store version 4 loses to %s', async (_, sample) => {
   await expect(check(sample, { storeVersion: 4 })).rejects.toThrow('applied after its outcome');
@@ -238,7 +262,14 @@ test.each<[string, Step[]]>([
 });
 
 test.each<[string, Step[], number]>([
+  ['a first attempt after expiry', ['toggle', retry, day, chosenFlood, day, chosenFlood, first], 0],
   ['a first attempt after an erasure', ['toggle', retry, 'delete', day, first], 0],
+  [
+    'a retry after an erasure, from a clock that is far ahead',
+    ['toggle', first, 'delete', day, delayed],
+    30 * HOUR,
+  ],
+  ['a late copy of a first attempt', ['toggle', first, flood, flood, { hours: 1 }, first], 0],
   ['a retry after an erasure', ['toggle', first, 'delete', day, delayed], 0],
   ['a retry whose clock is slightly ahead', ['toggle', first, flood, flood, delayed], 9000],
   [
@@ -248,6 +279,16 @@ test.each<[string, Step[], number]>([
   ],
 ])('%s has no second effect', async (_, sample, skewMs) => {
   await expect(check(sample, { skewMs })).resolves.toBeUndefined();
+});
+
+test('a first attempt is judged by when it arrived, however long it is queued', async () => {
+  const world = Object.assign(new World(service.version), { isOpen: true });
+  const { fixture } = world;
+  const ahead = fixture.start('a');
+  const queued = fixture.send('a', { type: 'pay' }, world.generateKey());
+  jest.spyOn(fixture, 'now', 'get').mockReturnValue(fixture.now + MINUTE);
+  await ahead;
+  expect(await queued).toMatchObject({ taken: true });
 });
 
 test('a chosen key is dropped after two retention periods with traffic', async () => {
@@ -274,8 +315,8 @@ test('a full state retains no more keys than one generation, and still takes fir
       for (const id of ['a', 'busy']) await fixture.start(id);
       fixture.isFull = true;
       await world.flood(false); // Its last request shows that a full state accepts a chosen key.
-      const { reply } = await world.attempt(request, ageMs);
-      const isOrdinary = request.isGenerated && ageMs === undefined && skewMs <= MAX_CLOCK_LEAD_MS;
+      const { reply } = await (ageMs ? world.attempt(request, ageMs) : world.attemptAlone(request));
+      const isOrdinary = request.isGenerated && ageMs === undefined;
       const storesNothing = request.type === 'start' && ageMs === undefined;
       expect(reply.message ?? 'accepted').toMatch(
         isOrdinary || storesNothing ? 'accepted' : '--key-retention',

@@ -52,8 +52,6 @@ export interface HostOptions {
   module?: MachineModule;
   /** Retention period for finished actors. Defaults to 24 hours. */
   retentionMs?: number | undefined;
-  /** How long an idempotency key that a caller chose must last. */
-  keyRetentionMs?: number | undefined;
   /** The node's data directory, if it has one. */
   directory?: string | undefined;
   /** Shared by successive hosts on this node, so that counters never reset. */
