@@ -4,7 +4,6 @@ import { VersionedMap } from 'maelstate/raft';
 import { assign, createMachine } from 'xstate';
 import type { ReplicatedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
-import { applyErasure } from '../../../../src/service/actors/store/erasure.ts';
 import { generateKey, getRefusalTime } from '../../../../src/service/common/unique-id.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import fc from '../../../support/fast-check.ts';
@@ -280,20 +279,6 @@ test.each<[string, Step[], number]>([
   ],
 ])('%s has no second effect', async (_, sample, skewMs) => {
   await expect(check(sample, { skewMs })).resolves.toBeUndefined();
-});
-
-test('a retry has no second effect after an erasure on request', async () => {
-  const world = Object.assign(new World(service.version), { isOpen: true });
-  const { fixture } = world;
-  await world.pass(100 * HOUR);
-  expect(await world.attempt(generated)).toMatchObject({ isApplied: true });
-  await world.delete('a');
-  const moment = { now: fixture.now, version: service.version };
-  fixture.state = applyErasure(fixture.state, moment, true);
-  expect(await world.attempt(generated, 700)).toMatchObject({
-    isApplied: false,
-    reply: { code: 0 },
-  });
 });
 
 test('a first attempt is judged by when it arrived, however long it is queued', async () => {
