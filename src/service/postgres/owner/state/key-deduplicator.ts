@@ -1,4 +1,5 @@
 import { isRpcError } from '../../../../node/api/rpc-error.ts';
+import { EvictedKeyError } from '../../../actors/requests/errors.ts';
 import { toRowKey } from '../../../actors/state/row-key.ts';
 import type { KeyDigest } from '../../../actors/store/idempotency-keys.ts';
 import { createBatchReader } from './batch-reader.ts';
@@ -42,7 +43,8 @@ export class KeyDeduplicator {
     );
     const isChecked = !this.#unchecked.delete(key);
     // A failed lookup must not replace an unknown outcome with a definite error.
-    if (isChecked || (isRpcError(error) && !error.isDefinite)) return attempt;
+    const isUnknown = isRpcError(error) && !error.isDefinite && !(error instanceof EvictedKeyError);
+    if (isChecked || isUnknown) return attempt;
     const digest = (await this.#readKey(key)).get(key);
     if (digest === undefined) return attempt;
     this.#found.set(key, digest);
