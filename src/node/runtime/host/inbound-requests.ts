@@ -21,6 +21,8 @@ const MAX_PENDING_REQUESTS = 20_000;
  */
 export type ReplyListener = (reply: Body, since: number) => boolean;
 
+type Key = string | number;
+
 interface PendingRequest {
   type: string;
   since: number;
@@ -40,7 +42,9 @@ interface PendingRequest {
 export class InboundRequests {
   readonly #now: () => number;
   readonly #log: (text: string) => void;
-  readonly #pending = new Map<string, PendingRequest>();
+  readonly #pending = new Map<Key, PendingRequest>();
+  /** The sender whose requests have their IDs as keys. It changes only while none is pending. */
+  #firstSender: EndpointId | undefined;
   readonly #loggedWarnings = new Set<string>();
   /** The request that the machine is processing. A reply to that request clears it. */
   #current: AnswerableRequest | undefined;
@@ -68,7 +72,7 @@ export class InboundRequests {
   /** Registers a listener for the reply to an incoming request. */
   expect(src: EndpointId, { type, msg_id: msgId }: Body, onReply: ReplyListener): void {
     if (msgId !== undefined)
-      this.#add(getRequestKey(src, msgId), { type, since: this.#now(), onReply });
+      this.#add(this.#getKey(src, msgId), { type, since: this.#now(), onReply });
   }
 
   /** Call this before sending a request to the machine. */
@@ -90,7 +94,7 @@ export class InboundRequests {
     if (isTaken) {
       const { type, src, body } = request;
       const { value: state } = actor.getSnapshot();
-      const key = getRequestKey(src, body.msg_id);
+      const key = this.#getKey(src, body.msg_id);
       const pending = this.#pending.get(key);
       if (pending) pending.state = state;
       else this.#add(key, { type, state, since: this.#now() });
@@ -103,7 +107,7 @@ export class InboundRequests {
     if (this.#current?.src === src && this.#current.body.msg_id === msgId)
       this.#current = undefined;
     if (this.#pending.size === 0) return false;
-    const key = getRequestKey(src, msgId);
+    const key = this.#getKey(src, msgId);
     const pending = this.#pending.get(key);
     this.#pending.delete(key);
     return pending?.onReply?.(reply, pending.since) ?? false;
@@ -114,7 +118,13 @@ export class InboundRequests {
     for (const pending of this.#pending.values()) this.#warnUnanswered(pending);
   }
 
-  #add(key: string, pending: PendingRequest): void {
+  /** Building and hashing a string three times would take 7% of a small request's time. */
+  #getKey(src: EndpointId, msgId: number): Key {
+    if (this.#pending.size === 0) this.#firstSender = src;
+    return src === this.#firstSender && typeof msgId === 'number' ? msgId : `${msgId} ${src}`;
+  }
+
+  #add(key: Key, pending: PendingRequest): void {
     this.#pending.set(key, pending);
     if (this.#pending.size <= MAX_PENDING_REQUESTS) return;
     const [oldest = ''] = this.#pending.keys();
@@ -141,8 +151,4 @@ export class InboundRequests {
     this.#loggedWarnings.add(text);
     this.#log(`${text}. Check that every path through the machine sends a reply.`);
   }
-}
-
-function getRequestKey(src: EndpointId, msgId: number): string {
-  return `${msgId} ${src}`;
 }
