@@ -1,4 +1,4 @@
-// `npm run bench -- states` measures the CPU time of a write to an embedded Raft service in memory,
+// `npm run bench -- states [FILTER]` measures the CPU time of a write to an embedded Raft service in memory,
 // for several kinds of state. Set BENCH_CONTROL to another built checkout to compare with it.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -83,9 +83,10 @@ async function measure(checkouts, name) {
 if (process.send) await runWriter(...process.argv.slice(2));
 else {
   const { BENCH_CONTROL: control } = process.env;
+  const filter = new RegExp(process.argv[2] ?? '');
   const checkouts = [join(import.meta.dirname, '../../..'), ...(control ? [resolve(control)] : [])];
   const rows = [['state', 'CPU µs per write', ...(control ? ['control = 1'] : [])]];
-  for (const name of Object.keys(states)) {
+  for (const name of Object.keys(states).filter((each) => filter.test(each))) {
     const rounds = [];
     for (let round = 0; round < ROUNDS; round++) rounds.push(await measure(checkouts, name));
     const [here, there] = checkouts.map((_, index) => rounds.map((round) => round[index]));
