@@ -1,8 +1,6 @@
 import type { ActorStorage } from '../../actors/backend/actor-storage.ts';
-import {
-  isMarker,
-  listVersionsToRegister,
-} from '../../actors/migration/versions/marker-version.ts';
+import { listVersionsToRegister } from '../../actors/migration/versions/marker-version.ts';
+import { isMarker } from '../../actors/migration/versions/renames.ts';
 import { type Charts, registerChartVersion } from '../../actors/store/charts.ts';
 import { REQUIRE_FLUSH } from './lease.ts';
 import type { Header } from './header.ts';
