@@ -37,17 +37,17 @@ export const KEY_TOLERANCE_MS = 10_000;
 const MAX_REPLACED_KEYS = 3;
 
 /**
- * Ends the text of a refusal, because an older node forwards only an error's code and text. No machine's
+ * Ends the text of a rejection, because an older node forwards only an error's code and text. No machine's
  * error can be mistaken for it, because a machine doesn't know the key.
  */
-export const formatRefusal = (key: unknown, now: number | ''): string =>
-  `Key ${key} was refused at ${now}`;
+export const formatRejection = (key: unknown, now: number | ''): string =>
+  `Key ${key} was rejected at ${now}`;
 
-/** Returns the owner's time if the error refuses this key for its time, or else `NaN`. */
-export const getRefusalTime = (key: unknown, error: unknown): number =>
-  isRpcError(error) ? parseInt(error.message.split(formatRefusal(key, ''))[1] ?? '') : NaN;
+/** Returns the owner's time if the error rejects this key for its time, or else `NaN`. */
+export const getRejectionTime = (key: unknown, error: unknown): number =>
+  isRpcError(error) ? parseInt(error.message.split(formatRejection(key, ''))[1] ?? '') : NaN;
 
-/** Gives generated keys the service's time, which it learns from the owner's refusals. */
+/** Gives generated keys the service's time, which it learns from the owner's rejections. */
 export class KeyClock {
   #offsetMs = 0;
 
@@ -55,7 +55,7 @@ export class KeyClock {
     return generateKey(Date.now() + this.#offsetMs);
   }
 
-  /** Calls `send`, and calls it again with a new key in `body` if no attempt with a refused key can apply. */
+  /** Calls `send`, and calls it again with a new key in `body` if no attempt with a rejected key can apply. */
   async run<T>(body: { type: string; key?: unknown }, send: () => Promise<T>): Promise<T> {
     if (this.#offsetMs !== 0 && getKeyTime(`${body.key}`) >= 0) body.key = this.generateKey();
     for (let replaced = 0; ; replaced++) {
@@ -63,12 +63,12 @@ export class KeyClock {
       try {
         return await send();
       } catch (error) {
-        const now = getRefusalTime(body.key, error);
+        const now = getRejectionTime(body.key, error);
         if (Number.isNaN(now)) throw error;
         this.#offsetMs = now - Date.now();
         // One clock can be set back, the other can miss a suspension, and a test can freeze both.
         const elapsedMs = Math.max(Date.now() - date, performance.now() - tick) || Infinity;
-        // A refused retry is final too if its key was already too old when the first attempt left.
+        // A rejected retry is final too if its key was already too old when the first attempt left.
         const wasNeverValid = getKeyTime(`${body.key}`) + KEY_TOLERANCE_MS < now - elapsedMs;
         if (replaced === MAX_REPLACED_KEYS || !((error as RpcError).isDefinite || wasNeverValid))
           throw error;

@@ -29,7 +29,7 @@ const states = {
   ],
 };
 
-/** Writes for as long as each message says, and responds with the CPU microseconds per write. */
+/** Writes for the time in each message, and responds with the CPU microseconds per write. */
 async function runWriter(checkout, name) {
   const load = (id) => import(createRequire(join(checkout, 'package.json')).resolve(id));
   const [raft, { serve }] = await Promise.all([load('maelstate/raft'), load('maelstate/service')]);

@@ -2,7 +2,7 @@ import type { Log } from '../../../node/api/log.ts';
 import { unwrapReply } from '../../../node/api/rpc/unwrap-reply.ts';
 import { isRpcError, RpcError } from '../../../node/api/rpc-error.ts';
 import type { Body } from '../../../node/wire/message.ts';
-import { getRefusalTime, KeyClock } from '../../common/unique-id.ts';
+import { getRejectionTime, KeyClock } from '../../common/unique-id.ts';
 import { ACTOR_COMMANDS, rulesOutEarlierAttempts } from '../../common/retry-outcome.ts';
 import { ActorReader, type ActorStore } from './actor-reader.ts';
 import {
@@ -260,7 +260,7 @@ export class ActorRequestHandler {
         if (isCommand && this.#session) return await this.#session.serve(request);
         return unwrapReply(await this.#forward(source, request, attemptIds));
       } catch (error) {
-        if (isCommand && getRefusalTime(request.key, error) >= 0) throw error;
+        if (isCommand && getRejectionTime(request.key, error) >= 0) throw error;
         const isTimeout = isRpcError(error, 'timeout');
         if (isTimeout) timeoutError = error;
         // Decide this after the attempt, because `#forward` adds an idempotency key to the request.

@@ -2,7 +2,7 @@ import type { AnyStateMachine, StateValue } from 'xstate';
 import { definesState } from '../../../node/statechart/paths.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { clip } from '../../../node/wire/quote.ts';
-import { formatRefusal } from '../../common/unique-id.ts';
+import { formatRejection } from '../../common/unique-id.ts';
 import type { ActorCommand } from './actor-requests.ts';
 import { getRejectionMessage } from '../masking/describe-error.ts';
 import type { MachineModule } from '../api/machine-module.ts';
@@ -21,12 +21,12 @@ export const createNotOwnerError = (
 /** The outcome of a request is unknown, although nothing is wrong with the storage. */
 export class EvictedKeyError extends RpcError {}
 
-/** Refuses an attempt for the time in its generated key. See `KeyClock`. */
+/** Rejects an attempt for the time in its generated key. See `KeyClock`. */
 export function createKeyTimeError({ id, key }: ActorCommand, now: number, isFirst: boolean) {
-  const refusal = formatRefusal(key, now);
+  const rejection = formatRejection(key, now);
   const text = isFirst
-    ? `Actor "${id}" did not process the request, because its generated idempotency key doesn't have the service's time. Send the request again. ${refusal}`
-    : `The service can't tell from the generated idempotency key whether actor "${id}" has processed this request. Check the actor's state before you send it again. ${refusal}`;
+    ? `Actor "${id}" did not process the request, because its generated idempotency key doesn't have the service's time. Send the request again. ${rejection}`
+    : `The service can't tell from the generated idempotency key whether actor "${id}" has processed this request. Check the actor's state before you send it again. ${rejection}`;
   return isFirst ? new RpcError('abort', text) : new EvictedKeyError('timeout', text);
 }
 

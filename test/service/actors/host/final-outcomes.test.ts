@@ -4,7 +4,7 @@ import { VersionedMap } from 'maelstate/raft';
 import { assign, createMachine } from 'xstate';
 import type { ReplicatedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
-import { generateKey, getRefusalTime } from '../../../../src/service/common/unique-id.ts';
+import { generateKey, getRejectionTime } from '../../../../src/service/common/unique-id.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
@@ -105,10 +105,10 @@ class World {
     while (this.fixture.state.actors.has(id)) await this.fixture.end(id);
   }
 
-  /** Sends a first attempt before any retry, so that a refusal gives it a key with the service's time. */
+  /** Sends a first attempt before any retry, so that a rejection gives it a key with the service's time. */
   async attemptAlone(request: Request) {
     const result = await this.attempt(request);
-    const now = getRefusalTime(this.#keys.get(request), result.reply);
+    const now = getRejectionTime(this.#keys.get(request), result.reply);
     const isSkewed = request.isGenerated && Math.abs(this.skewMs) > TOLERANCE_MS;
     assert.equal(now, isSkewed ? this.fixture.now : NaN);
     if (!isSkewed) return result;
@@ -205,8 +205,8 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
       const isUntimely = request.isGenerated && !isRetry && !isTimely;
       if (reply.code === 21 || (reply.code === 14 && !isUntimely)) throw reply;
       if (isApplied && isUntimely) throw new Error(`${request.name} was applied at the wrong time`);
-      const isRefused = reply.code === 0;
-      if (!isRefused && isFirst && request.type === 'send' && isApplied !== world.isOpen)
+      const isRejected = reply.code === 0;
+      if (!isRejected && isFirst && request.type === 'send' && isApplied !== world.isOpen)
         throw new Error(`The guard did not decide the first attempt of ${request.name}`);
       const isFinal = isApplied || (request.isGenerated && isRetry && !(reply instanceof Error));
       const earlierFloods = floods;
