@@ -10,11 +10,12 @@ import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 /** Each character is a byte, because a part can end within a character. */
 type Messages = [subject: string, bytes: string][];
 
-const fixture = readFileSync(join(import.meta.dirname, 'fixtures/stream-1/messages.ndjson'), 'utf8')
-  .trim()
-  .split('\n')
-  .map((line) => JSON.parse(line))
-  .map(([subject, base64]) => [subject, atob(base64)]) as Messages;
+const readFixture = (format: number) =>
+  readFileSync(join(import.meta.dirname, `fixtures/stream-${format}/messages.ndjson`), 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+    .map(([subject, base64]) => [subject, atob(base64)]) as Messages;
 
 /** Starts the services on streams that hold some messages, and returns their data. */
 async function load(messages: Messages) {
@@ -39,17 +40,17 @@ async function load(messages: Messages) {
 }
 
 describeOnNats('the JetStream stream of a gossip service', () => {
-  test('opens whole in format 1', async () => {
+  test.each([1, 2])('opens whole in format %i', async (format) => {
     const large = 'é'.repeat(600);
     const keys = Object.entries({ batched: 'b', copied: 'c', kept: 'new', large });
     const items = ['batched', 'copied', 'first', large];
-    expect(await load(fixture)).toEqual([keys, { value: items }, { value: 7 }]);
+    expect(await load(readFixture(format))).toEqual([keys, { value: items }, { value: 7 }]);
   });
 
   test('is rejected in a newer format', async () => {
-    const newer = fixture.map(([subject, text]) => [
+    const newer = readFixture(2).map(([subject, text]) => [
       subject,
-      text.replace('"format":1', '"format":2'),
+      text.replace('"format":2', '"format":3'),
     ]);
     await expect(load(newer as Messages)).rejects.toThrow('needs a newer release');
   });

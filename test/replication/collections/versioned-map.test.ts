@@ -98,8 +98,11 @@ describe('VersionedMap', () => {
         const changed = keys.filter(
           (key) => twins[before]!.get(key) !== (twins[after]!.get(key) ?? -1),
         );
+        const set = changed.filter((key) => twins[after]!.has(key));
         const updated = maps[before]!.update(
-          new Map(changed.map((key) => [key, twins[after]!.get(key)])),
+          changed.filter((key, index) => !twins[after]!.has(key) || index % 2 === 0),
+          set,
+          set.map((key) => twins[after]!.get(key)!),
         );
         expect(JSON.stringify([maps[before], updated, updated.size])).toBe(
           JSON.stringify([

@@ -1,6 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { headers as createHeaders } from '@nats-io/transport-node';
-import { mergeMapState } from '../../../src/replication/gossip/crdts/map-state.ts';
+import {
+  mergeMapState,
+  parseStreamedState,
+} from '../../../src/replication/gossip/crdts/map-state.ts';
 import { covers } from '../../../src/replication/gossip/crdts/replicated-log.ts';
 import {
   lastWriterWins,
@@ -27,7 +30,9 @@ function connect(server: SimulatedJetStream, request: Function, maxPayload = 160
     logExport: createLogExport(map),
     getLog: () => node.log,
     merge: ({ state, ranges }: any) =>
-      void (node.log = state ? mergeMapState(node.log, state) : node.log.merge(ranges)),
+      void (node.log = state
+        ? mergeMapState(node.log, parseStreamedState(state)!)
+        : node.log.merge(ranges)),
   };
   const reader = new StreamReader(stream, node);
   return { node, reader, writer: new StreamWriter(stream, node, reader) };
@@ -134,7 +139,7 @@ test("a stream doesn't grow if each write needs a checkpoint, however slow delet
   expect(server.messages.length).toBeLessThan(40);
 });
 
-test("a map's checkpoint is due after 25,000 entries, even if the writer hasn't read them back", async () => {
+test("a map's checkpoint is due after 15,000 entries, even if the writer hasn't read them back", async () => {
   const server = new SimulatedJetStream('working');
   server.messages = [];
   const request = async (subject: string, data: Buffer) => {
@@ -151,7 +156,7 @@ test("a map's checkpoint is due after 25,000 entries, even if the writer hasn't 
     await writer.append();
     return writer.isCheckpointDue(true);
   }
-  expect([await write(25_000), await write(1)]).toEqual([false, true]);
+  expect([await write(15_000), await write(1)]).toEqual([false, true]);
   await writer.compact(() => true);
   expect(await write(1)).toBe(false);
 });

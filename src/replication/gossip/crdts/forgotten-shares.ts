@@ -1,10 +1,12 @@
 import type { Json } from 'maelstate';
 import { VersionedMap } from '../../collections/versioned-map.ts';
+import { readPlainString } from './key-index.ts';
 
 /** Returns the key that a counter's register belongs to. `counter-map.ts` describes the registers. */
 export function toKey(register: string): string {
-  const parsed = JSON.parse(register) as [string] | { seen: [string] } | '';
-  if (parsed === '') return parsed; // The state of an empty map deletes this register.
+  const plain = readPlainString(register, register.indexOf('[') + 1);
+  if (plain !== undefined) return plain;
+  const parsed = JSON.parse(register) as [string] | { seen: [string] };
   return (Array.isArray(parsed) ? parsed : parsed.seen)[0];
 }
 

@@ -1,4 +1,5 @@
-import type { MapEntry } from './registers.ts';
+import { fromBlocks, type Register } from './register-blocks.ts';
+import { type MapEntry, toRegisters } from './registers.ts';
 import { ORIGIN_PATTERN, type ReplicatedLog, type VersionVector } from './replicated-log.ts';
 import { type MapLog, usesClock } from './replicated-values.ts';
 import { type StoredWeights, toStoredWeights } from './weights.ts';
@@ -15,6 +16,12 @@ export interface MapState extends StoredWeights {
   /** An entry for each key's winning write, in key order. */
   entries: readonly MapEntry[];
 }
+
+/** A state as a stream stores it. Each item is a `RegisterBlock`, or an entry in the stream's format 1. */
+export type StreamedState = Omit<MapState, 'entries'> & { items: readonly unknown[] };
+
+/** A complete state, which is ready to be merged. */
+export type ParsedState = Omit<MapState, 'entries'> & { registers: readonly Register[] };
 
 export const hasDroppedEntries = (log: ReplicatedLog): log is MapLog =>
   usesClock(log) && log.dropped.size > 0;
@@ -37,38 +44,43 @@ export function getMapState(log: MapLog): MapState {
 }
 
 /** Merges a state. The origins that it doesn't advance keep their entries, which peers may need. */
-export function mergeMapState<L extends MapLog>(log: L, state: MapState): L {
-  const { version, entries } = state;
+export function mergeMapState<L extends MapLog>(log: L, state: ParsedState): L {
+  const { version, registers } = state;
   const advanced = Object.entries(version).filter(([origin, count]) => count > log.count(origin));
-  const merged = log.withValues(log.values.mergeEntries(entries, state));
+  const merged = log.withValues(log.values.mergeRegisters(registers, state));
   return merged.dropThrough(Object.fromEntries(advanced));
 }
 
 /**
- * Returns whether a value has the form of a complete state. A state advances the version vector without
- * the entries that it counts, so nothing would ever repair a damaged one from a disk or a peer.
+ * Returns `undefined` unless a value has the form of a complete state. A state advances the version vector
+ * without the entries that it counts, so nothing would ever repair a damaged one from a disk or a peer.
  */
-export function isMapState(value: unknown): value is MapState {
-  const { version, historyBytes = 0, entries } = Object(value) as Partial<MapState>;
-  return (
-    isVersionVector(version) &&
-    Number.isFinite(historyBytes) &&
-    Array.isArray(entries) &&
-    // A map that has dropped entries has a key, or lists a placeholder if all keys have expired.
-    entries.length > 0 &&
-    entries.every(isSingleWrite) &&
-    entries.map(getKey).every((key, index, keys) => index === 0 || keys[index - 1]! < key)
-  );
+export function parseMapState(value: unknown): ParsedState | undefined {
+  const { entries, ...fields } = Object(value) as MapState;
+  // A map that has dropped entries has a key, or lists a placeholder if all keys have expired.
+  if (!Array.isArray(entries) || entries.length === 0 || !entries.every(isSingleWrite))
+    return undefined;
+  return checkState({ ...fields, registers: toRegisters(entries) });
 }
 
-function isVersionVector(value: unknown): boolean {
-  const counts = Object.entries(Object(value) as Record<string, number>);
-  return (
+/** Like `parseMapState`. */
+export function parseStreamedState({ items, ...fields }: StreamedState): ParsedState | undefined {
+  if (isSingleWrite(items[0])) return parseMapState({ ...fields, entries: items });
+  const registers = fromBlocks(items);
+  return registers && checkState({ ...fields, registers });
+}
+
+function checkState(state: ParsedState): ParsedState | undefined {
+  const { version, historyBytes = 0, registers } = state;
+  const counts = Object.entries(Object(version) as VersionVector);
+  const isComplete =
     counts.length > 0 &&
     counts.every(
       ([origin, count]) => ORIGIN_PATTERN.test(origin) && Number.isSafeInteger(count) && count >= 0,
-    )
-  );
+    ) &&
+    Number.isFinite(historyBytes) &&
+    registers.every(({ key }, index) => index === 0 || registers[index - 1]!.key < key);
+  return isComplete ? state : undefined;
 }
 
 export function isSingleWrite(value: unknown): value is MapEntry {
@@ -77,5 +89,3 @@ export function isSingleWrite(value: unknown): value is MapEntry {
   const [write, ...others] = writes;
   return others.length === 0 && Array.isArray(write) && [1, 2].includes(write.length);
 }
-
-const getKey = ({ writes }: MapEntry) => JSON.stringify(writes[0]![0]);

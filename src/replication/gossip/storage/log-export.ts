@@ -1,5 +1,6 @@
 import { CounterLog } from '../crdts/counter-log.ts';
-import { getMapState, hasDroppedEntries } from '../crdts/map-state.ts';
+import { hasDroppedEntries } from '../crdts/map-state.ts';
+import { toBlocks } from '../crdts/register-blocks.ts';
 import { getOldestMs, Registers } from '../crdts/registers.ts';
 import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
 import { dropsHistory, type MapLog, type ReplicatedValue } from '../crdts/replicated-values.ts';
@@ -9,7 +10,7 @@ import { type StoredWeights, toStoredWeights } from '../crdts/weights.ts';
 export interface LogExport {
   /** Tells apart the values whose entries are incompatible. */
   valueType: 'map' | 'counter' | 'set';
-  /** Returns a map's winning writes, or the ranges of any other log. */
+  /** Returns a map's registers in blocks, or the ranges of any other log. */
   toCheckpoint(log: ReplicatedLog): {
     map?: StoredWeights & { nextExpiryMs: number | null };
     items: Iterable<unknown>;
@@ -41,7 +42,7 @@ export function createLogExport(value: ReplicatedValue<any, any>): LogExport {
           ...toStoredWeights(weights),
           nextExpiryMs: nextExpiryMs === Infinity ? null : nextExpiryMs,
         },
-        items: getMapState(log as MapLog) as unknown as Iterable<unknown>,
+        items: toBlocks((log as MapLog).values.forgetPartialChange().listRegisters()),
       };
     },
     isOftenOverwritten: (log) => erases && (log as MapLog).values.weights.isOftenOverwritten,

@@ -13,12 +13,13 @@ import type { StoredWeights } from '../../../replication/gossip/crdts/weights.ts
  * - `copies.ORIGIN`: a `Batch` with the latest writes of a process that has no peer. A later message on
  *   `entries` usually repeats them, so that a start doesn't need a request for each write.
  * - `parts.ID`: lines of JSON, cut at any byte. The first line is the checkpoint's version vector. Each
- *   other line is an entry of a map's state, or else a range.
+ *   other line is a `RegisterBlock` of a map's state, or else a range. Format 1 has an entry for each key instead
+ *   of the blocks.
  * - `checkpoint`: a `Checkpoint`.
  */
 
 /** Raise this, and add a fixture, if a reader of the current format would misread a message. */
-export const STREAM_FORMAT = 1;
+export const STREAM_FORMAT = 2;
 
 /** The service whose data a stream holds. */
 export interface Owner {
@@ -52,7 +53,7 @@ export function encodeMessage(owner: Owner, fields: object): string {
 /** @throws UsageError if the message is from another service or a newer release. */
 export function decodeMessage<T extends Header>(owner: Owner, stream: string, data: Buffer): T {
   const message = parseJson(data.toString()) as unknown as T;
-  if (message.format !== STREAM_FORMAT)
+  if (!(message.format <= STREAM_FORMAT))
     throw new UsageError(
       `The JetStream stream ${stream} has format ${message.format}, which needs a newer release of maelstate.`,
     );

@@ -1,5 +1,4 @@
 import { wallClock } from '../../../node/runtime/process-environment.ts';
-import type { MapState } from '../../../replication/gossip/crdts/map-state.ts';
 import {
   covers,
   type EntryRange,
@@ -135,10 +134,8 @@ export class StreamReader {
       if (isMerged()) break;
     }
     if (!isMerged()) {
-      const mapState = map && { ...map, version, entries: items };
-      this.#node.merge(
-        mapState ? { state: mapState as MapState } : { ranges: items as EntryRange[] },
-      );
+      const ranges = items as EntryRange[];
+      this.#node.merge(map ? { state: { ...map, version: version!, items } } : { ranges });
     }
     const staleAt = map?.nextExpiryMs ?? Infinity;
     return {

@@ -21,11 +21,11 @@ import {
 const MIN_TAIL_BYTES = 1e6;
 
 /**
- * A start spends as much time on an entry of the tail as on a key of the checkpoint. So the tail of a map
- * also ends after this many entries, or about a quarter as many as a larger map has small keys.
+ * A start spends as much time on an entry of the tail as on four keys of the checkpoint. So the tail of a
+ * map also ends after this many entries, or about a sixth as many as a larger map has small keys.
  */
-const MIN_TAIL_ENTRIES = 25_000;
-const CHECKPOINT_BYTES_PER_TAIL_ENTRY = 500;
+const MIN_TAIL_ENTRIES = 15_000;
+const CHECKPOINT_BYTES_PER_TAIL_ENTRY = 800;
 
 /** Keeps a writer whose clock is behind from causing one checkpoint after another. */
 const MIN_CHECKPOINT_AGE_MS = 5 * 60_000;

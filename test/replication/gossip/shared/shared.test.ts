@@ -212,11 +212,14 @@ it('a listing reads nothing of the deleted keys under its prefix', async () => {
   expect(lookups).toBeLessThan(10);
 });
 
-it('a batch of shares reads the count of their key once', () => {
+it('a batch of shares and copies reads the count of their key once', () => {
   const shares = Array.from({ length: 500 }, (_, index) => ({
     time: 1,
     by: `n${index}:1`,
-    writes: [[['key', `n${index}:1/0`], 2]],
+    writes: [
+      [['key', `n${index}:1/0`], 2],
+      [{ seen: ['key', `n${index}:1`] }, [[`n${index}:1/0`, 2, 0]]],
+    ],
   }));
   const get = jest.fn(counterLayout.get);
   const registers = Registers.withClock(undefined, { ...counterLayout, get }).appendAll(shares);
