@@ -33,11 +33,12 @@ export interface DecodedFrame {
 
 export function encodeFrame(payload: string): Buffer {
   const length = Buffer.byteLength(payload);
+  checkLength(length);
   const frame = Buffer.allocUnsafe(PAYLOAD_OFFSET + length);
+  frame[0] = FRAME_MARKER;
+  frame.writeUInt32LE(length, LENGTH_OFFSET);
   frame.write(payload, PAYLOAD_OFFSET);
-  const chunks = [frame.subarray(PAYLOAD_OFFSET)];
-  writeLength(frame, chunks);
-  frame.writeUInt32LE(computeChecksum(chunks, frame), CHECKSUM_OFFSET);
+  frame.writeUInt32LE(computeChecksum(frame), CHECKSUM_OFFSET);
   return frame;
 }
 
@@ -46,14 +47,13 @@ export function encodeFrame(payload: string): Buffer {
  * each chunk, because the checksum takes about 1 ms per MB.
  */
 export async function encodeFrameHeader(payload: readonly Buffer[]): Promise<Buffer> {
-  const header = Buffer.allocUnsafe(PAYLOAD_OFFSET);
-  writeLength(header, payload);
-  let sum = computeChecksum([], header);
+  const length = payload.reduce((total, chunk) => total + chunk.length, 0);
+  checkLength(length);
+  const header = startFrameHeader(length);
   for (const chunk of payload) {
-    sum = crc32(chunk, sum);
+    addToFrameHeader(header, chunk);
     await nextTurn();
   }
-  header.writeUInt32LE(sum, CHECKSUM_OFFSET);
   return header;
 }
 
@@ -64,24 +64,12 @@ export async function encodeFrameHeader(payload: readonly Buffer[]): Promise<Buf
 export function startFrameHeader(length: number): Buffer {
   const header = Buffer.alloc(PAYLOAD_OFFSET, FRAME_MARKER);
   header.writeUInt32LE(length % 2 ** 32, LENGTH_OFFSET);
-  header.writeUInt32LE(computeChecksum([], header), CHECKSUM_OFFSET);
+  header.writeUInt32LE(computeLengthChecksum(header), CHECKSUM_OFFSET);
   return header;
 }
 
 export function addToFrameHeader(header: Buffer, chunk: Buffer): void {
   header.writeUInt32LE(crc32(chunk, header.readUInt32LE(CHECKSUM_OFFSET)), CHECKSUM_OFFSET);
-}
-
-/**
- * Writes the marker and the payload length.
- *
- * @throws UsageError if the payload is too large to be read back as a string.
- */
-function writeLength(frame: Buffer, payload: readonly Buffer[]): void {
-  const total = payload.reduce((sum, { length }) => sum + length, 0);
-  checkLength(total);
-  frame[0] = FRAME_MARKER;
-  frame.writeUInt32LE(total, LENGTH_OFFSET);
 }
 
 /** Decodes the frame at `offset`. Returns `undefined` if no valid frame starts there. */
@@ -90,7 +78,7 @@ export function decodeFrame(bytes: ByteSource, offset: number): DecodedFrame | u
   if (end === undefined || end > bytes.size) return undefined;
   const frame = bytes.read(offset, end - offset);
   const payload = frame.subarray(PAYLOAD_OFFSET);
-  if (frame.readUInt32LE(CHECKSUM_OFFSET) !== computeChecksum([payload], frame)) return undefined;
+  if (frame.readUInt32LE(CHECKSUM_OFFSET) !== computeChecksum(frame)) return undefined;
   checkLength(payload.length);
   const content = parsePayload(payload);
   return content === undefined ? undefined : { content, end };
@@ -160,13 +148,13 @@ function findMarkers(chunk: Buffer): number[] {
 }
 
 /** Returns the CRC-32 of a frame's length field and payload. */
-function computeChecksum(payload: readonly Buffer[], frame: Buffer): number {
-  return payload.reduce(
-    (sum, chunk) => crc32(chunk, sum),
-    crc32(frame.subarray(LENGTH_OFFSET, CHECKSUM_OFFSET)),
-  );
-}
+const computeChecksum = (frame: Buffer) =>
+  crc32(frame.subarray(PAYLOAD_OFFSET), computeLengthChecksum(frame));
 
+const computeLengthChecksum = (frame: Buffer) =>
+  crc32(frame.subarray(LENGTH_OFFSET, CHECKSUM_OFFSET));
+
+/** @throws UsageError if a payload is too large to be read back as a string. */
 function checkLength(length: number): void {
   if (length <= constants.MAX_STRING_LENGTH) return;
   const [sizeMb, limitMb] = [length, constants.MAX_STRING_LENGTH].map((bytes) =>
