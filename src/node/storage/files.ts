@@ -1,12 +1,10 @@
 import {
   closeSync,
   constants,
-  copyFileSync,
   existsSync,
   fdatasync,
   fsync,
   fsyncSync,
-  linkSync,
   mkdirSync,
   openSync,
   renameSync,
@@ -98,19 +96,6 @@ export function writeFileAtomically(path: string, chunks: Iterable<Buffer>): num
     ignoreErrors(() => closeSync(file));
     ignoreErrors(() => rmSync(tempPath)); // don't leave it using space on a full disk
     throw error;
-  }
-}
-
-/**
- * Creates a hard link, or a copy if the file system doesn't support hard links. Overwrites the
- * destination.
- */
-export function linkOrCopy(path: string, destination: string): void {
-  rmSync(destination, { force: true });
-  try {
-    linkSync(path, destination);
-  } catch {
-    copyFileSync(path, destination);
   }
 }
 
