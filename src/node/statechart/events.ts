@@ -1,4 +1,5 @@
 import { type AnyStateMachine, assertEvent } from 'xstate';
+import { memoize } from '../wire/memoize.ts';
 import { ROUTE_EVENT_TYPE } from '../xstate/internals.ts';
 import { listStates } from './walk.ts';
 
@@ -35,21 +36,16 @@ export function matchesAnyDescriptor(
   );
 }
 
-const descriptorsByMachine = new WeakMap<AnyStateMachine, readonly string[]>();
-
 /**
  * Returns the descriptors that a machine declares. Unlike `machine.events`, the list includes events
  * that are only ignored, as in `on: { EVENT: {} }`.
  */
-export function listDescriptors(machine: AnyStateMachine): readonly string[] {
-  let descriptors = descriptorsByMachine.get(machine);
-  if (!descriptors) {
+export const listDescriptors = /* @__PURE__ */ memoize(
+  (machine: AnyStateMachine): readonly string[] => {
     const declared = listStates(machine.root).flatMap(({ config }) => Object.keys(config.on ?? {}));
-    descriptors = [...new Set([...machine.events, ...declared])];
-    descriptorsByMachine.set(machine, descriptors);
-  }
-  return descriptors;
-}
+    return [...new Set([...machine.events, ...declared])];
+  },
+);
 
 /** Returns whether any state of a machine has a descriptor that matches an event type. */
 export const machineDefinesEvent = (machine: AnyStateMachine, type: string): boolean =>

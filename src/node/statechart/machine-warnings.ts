@@ -1,4 +1,5 @@
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
+import { memoize } from '../wire/memoize.ts';
 import { quote } from '../wire/quote.ts';
 import type { BuiltinActionFields } from '../xstate/internals.ts';
 import { listUnknownKeys } from './unknown-keys.ts';
@@ -31,30 +32,19 @@ interface MachineMistakes {
 
 const ERROR_CHECKS = [findMissingNames, findUndefinedActions, findUnknownKeys, findAsyncCallbacks];
 
-const mistakesByRoot = new WeakMap<AnyStateMachine, MachineMistakes>();
-/** The roots of simulated nodes are separate machines, but they can have the same children. */
-const analyses = new WeakMap<AnyStateMachine, MachineMistakes & { parts: MachinePart[] }>();
-
 /** Describes the mistakes in a machine and its child machines. */
-export function findMachineMistakes(root: AnyStateMachine): MachineMistakes {
-  let mistakes = mistakesByRoot.get(root);
-  if (!mistakes) {
-    const all = listMachines(root, (machine) => analyze(machine).parts).map(analyze);
-    const collect = (kind: keyof MachineMistakes) => [...new Set(all.flatMap((one) => one[kind]))];
-    mistakes = { errors: collect('errors'), warnings: collect('warnings') };
-    mistakesByRoot.set(root, mistakes);
-  }
-  return mistakes;
-}
+export const findMachineMistakes = memoize((root: AnyStateMachine): MachineMistakes => {
+  const all = listMachines(root, (machine) => analyze(machine).parts).map(analyze);
+  const collect = (kind: keyof MachineMistakes) => [...new Set(all.flatMap((one) => one[kind]))];
+  return { errors: collect('errors'), warnings: collect('warnings') };
+});
 
-function analyze(machine: AnyStateMachine) {
-  if (!analyses.has(machine)) {
-    const contents = { states: listStates(machine.root), parts: listParts(machine) };
-    const errors = ERROR_CHECKS.flatMap((check) => check(contents));
-    analyses.set(machine, { parts: contents.parts, errors, warnings: findOneShotTimers(contents) });
-  }
-  return analyses.get(machine)!;
-}
+/** The roots of simulated nodes are separate machines, but they can have the same children. */
+const analyze = memoize((machine: AnyStateMachine) => {
+  const contents = { states: listStates(machine.root), parts: listParts(machine) };
+  const errors = ERROR_CHECKS.flatMap((check) => check(contents));
+  return { parts: contents.parts, errors, warnings: findOneShotTimers(contents) };
+});
 
 /** Returns one message for each name, with the first state that uses the name. */
 function findMissingNames({ parts }: Contents): string[] {

@@ -1,4 +1,5 @@
 import type { AnyTransitionDefinition } from 'xstate';
+import { memoize } from '../wire/memoize.ts';
 import { readTransition } from './chart.ts';
 
 /** A transition that was taken, described by display names and state paths. */
@@ -12,15 +13,10 @@ export interface TakenTransition {
   actions: string[];
 }
 
-const cache = new WeakMap<AnyTransitionDefinition, TakenTransition>();
-
 /** Converts an XState transition definition to a `TakenTransition`. Results are cached. */
-export function toTakenTransition(transition: AnyTransitionDefinition): TakenTransition {
-  let taken = cache.get(transition);
-  if (!taken) {
+export const toTakenTransition = /* @__PURE__ */ memoize(
+  (transition: AnyTransitionDefinition): TakenTransition => {
     const { guard = null, ...fields } = readTransition(transition);
-    taken = { ...fields, guard };
-    cache.set(transition, taken);
-  }
-  return taken;
-}
+    return { ...fields, guard };
+  },
+);
