@@ -10,10 +10,6 @@ import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { NatsTransport, type TransportOptions } from '../../transport/nats/nats-transport.ts';
 import { NodeLock } from '../../transport/nats/node-lock.ts';
-import {
-  TEST_MODE_VARIABLE,
-  withSimulatedPartitions,
-} from '../../transport/nats/simulated-partitions.ts';
 import { subscribeNode } from '../../transport/nats/subscribe-node.ts';
 import { hasStarted } from '../backup/backup.ts';
 import { logClusterEvents } from '../nats/log-cluster-events.ts';
@@ -86,12 +82,7 @@ export abstract class ReplicaBackend<Definition extends NodeDefinition = NodeDef
     });
     if (!wire) return;
     serveNodeReports(wire, report);
-    const onMessage = (message: unknown) => hasStopped() || this.deliver(message);
-    // Under the test harness, partitions can block direct messages.
-    const onDirectMessage = process.env[TEST_MODE_VARIABLE]
-      ? withSimulatedPartitions(wire, id, onMessage)
-      : onMessage;
-    subscribeNode(wire, id, { onDirectMessage, onClusterRequest: onMessage });
+    subscribeNode(wire, id, (message) => hasStopped() || this.deliver(message));
   }
 
   announce(address: string | undefined, warnsAboutMemory = !this.hasDisk): void {

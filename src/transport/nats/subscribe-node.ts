@@ -1,12 +1,6 @@
 import type { EndpointId, Message } from '../../node/wire/message.ts';
 import type { NatsTransport } from './nats-transport.ts';
-
-interface NodeListeners {
-  /** Receives the messages that are addressed to the node. */
-  onDirectMessage(message: unknown): void;
-  /** Receives the node's share of the requests to any node, with the node's ID as `dest`. */
-  onClusterRequest(message: unknown): void;
-}
+import { TEST_MODE_VARIABLE, withSimulatedPartitions } from './simulated-partitions.ts';
 
 /** The NATS queue group in which a cluster's nodes share requests. */
 const QUEUE_GROUP = 'nodes';
@@ -19,16 +13,20 @@ export function getAnyNodeSubject(cluster: string): string {
   return `maelstate.${cluster}`;
 }
 
-/** Subscribes a node to its own subject and to the cluster's shared queue of requests. */
+/** Subscribes a node to its own subject and to the cluster's shared queue, whose requests get its ID as `dest`. */
 export function subscribeNode(
   wire: NatsTransport,
   nodeId: EndpointId,
-  { onDirectMessage, onClusterRequest }: NodeListeners,
+  onMessage: (message: unknown) => void,
 ): void {
+  // Under the test harness, partitions can block direct messages.
+  const onDirectMessage = process.env[TEST_MODE_VARIABLE]
+    ? withSimulatedPartitions(wire, nodeId, onMessage)
+    : onMessage;
   wire.listen(wire.getSubject(nodeId), onDirectMessage);
   wire.listen(
     getAnyNodeSubject(wire.cluster),
-    (message) => onClusterRequest({ ...(message as Message), dest: nodeId }),
+    (message) => onMessage({ ...(message as Message), dest: nodeId }),
     QUEUE_GROUP,
   );
 }
