@@ -60,7 +60,7 @@ export function parseMapState(value: unknown): ParsedState | undefined {
   // A map that has dropped entries has a key, or lists a placeholder if all keys have expired.
   if (!Array.isArray(entries) || entries.length === 0 || !entries.every(isSingleWrite))
     return undefined;
-  return checkState({ ...fields, registers: toRegisters(entries) });
+  return checkState({ ...fields, registers: [...toRegisters(entries)] });
 }
 
 /** Like `parseMapState`. */
