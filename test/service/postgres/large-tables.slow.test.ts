@@ -98,6 +98,18 @@ describeOnPostgres('with large tables', () => {
     120_000,
   );
 
+  test('an erasure leaves a generated key that was stored after it began', async () => {
+    const service = await start(account);
+    for (const id of ['early', 'late']) {
+      await service.send(id, deposit);
+      await deleteActor(service, id);
+    }
+    await query(`UPDATE @.idempotency_keys SET created_at = created_at + 60000 WHERE id = 'late';
+      UPDATE @.idempotency_keys SET orphaned_at = NULL`);
+    await erase(service);
+    expect(await listKeyOwners()).toEqual(['late']);
+  });
+
   test.each([
     ['this release', async () => {}],
     [

@@ -29,7 +29,7 @@ export interface IdempotencyRecord {
   key: string;
   /** A digest of the request, used to detect reuse of the key for a different request. */
   asked: string;
-  /** Makes a generated key last like a chosen one: another attempt can still arrive, or its time is wrong. */
+  /** Makes a generated key last like a chosen one: another attempt can still arrive. Also marks a wrong time. */
   isRetry?: true;
 }
 

@@ -44,6 +44,8 @@ export interface KeysState {
   generatedSince?: number;
   /** No generated key that was stored after this time has been dropped. */
   evictedUntil?: number;
+  /** Since version 6: when `forget` last dropped the keys of deleted actors. */
+  keysErasedAt?: number | undefined;
 }
 
 /** If a key is in several of these maps, the first has its newest record. */

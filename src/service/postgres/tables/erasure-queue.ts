@@ -1,5 +1,6 @@
 import { getSlot, SLOT_COUNT } from '../../actors/state/slot.ts';
 import { getActorKeyPrefix, getKeyActorId } from '../../actors/store/idempotency-keys.ts';
+import { GENERATED_KEY_PREFIX } from '../../common/unique-id.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import { getShardPosition, selectShards } from './layout.ts';
@@ -118,6 +119,7 @@ async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal:
   let after: string | undefined = prefix;
   while (after !== undefined) {
     // `page` has the marks from before the update, so only a final pass erases what it has just marked.
+    // It skips an actor with a later generated key, which `keysErasedAt` doesn't cover. `+ 0` avoids an index.
     const rows: { key: string; data: string; is_due: boolean }[] = await database.scan(
       `${IN_INDEX_ORDER} WITH page AS MATERIALIZED (
          SELECT ctid AS row_id, key, data, orphaned_at FROM ${table}
@@ -126,8 +128,11 @@ async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal:
          UPDATE ${table} SET orphaned_at = $4
          WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE orphaned_at IS NULL))
        )
-       SELECT key, data, $5 OR orphaned_at < $4 AS is_due FROM page ORDER BY key`,
-      [queue, after, end, passAt, isFinal],
+       SELECT key, data, orphaned_at < $4 OR $5 AND (
+         SELECT true FROM ${table} WHERE machine = $6 AND key > '[' || page.data || $7
+           AND key < '[' || page.data || $7 || '~' AND created_at + 0 > $4 LIMIT 1
+       ) IS NULL AS is_due FROM page ORDER BY key`,
+      [queue, after, end, passAt, isFinal, machine, `,"${GENERATED_KEY_PREFIX}`],
       BULK_TIMEOUT_MS,
     );
     after = rows[PAGE_SIZE - 1]?.key;

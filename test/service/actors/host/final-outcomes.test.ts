@@ -4,7 +4,12 @@ import { VersionedMap } from 'maelstate/raft';
 import { assign, createMachine } from 'xstate';
 import type { ReplicatedActorsState } from '../../../../src/service/actors/state/stored-state.ts';
 import actorStore from '../../../../src/service/actors/store/actors.ts';
-import { generateKey, getRejectionTime } from '../../../../src/service/common/unique-id.ts';
+import {
+  generateKey,
+  getKeyTime,
+  getRejectionTime,
+  KeyClock,
+} from '../../../../src/service/common/unique-id.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import fc from '../../../support/fast-check.ts';
 import { runs } from '../../../support/runs.ts';
@@ -42,6 +47,7 @@ class World {
   readonly fixture: ActorHostFixture;
   /** How far the client's clock is ahead of the service's. */
   skewMs = 0;
+  erasedAt = -Infinity;
   readonly #keys = new Map<Request, string>();
   #floodCount = 0;
 
@@ -88,7 +94,8 @@ class World {
     }
     fixture.state = { ...fixture.state, [name]: keys };
     const key = isGenerated ? this.generateKey(0) : `k${this.#floodCount++}`;
-    await fixture.send('busy', { type: 'tick' }, key);
+    const body = { type: 'send', key };
+    await new KeyClock().run(body, () => fixture.send('busy', { type: 'tick' }, body.key));
   }
 
   async pass(ms: number): Promise<void> {
@@ -105,16 +112,33 @@ class World {
     while (this.fixture.state.actors.has(id)) await this.fixture.end(id);
   }
 
+  async erase(): Promise<void> {
+    const { fixture } = this;
+    await this.pass(1);
+    const moment = { now: fixture.now, version: fixture.storeVersion };
+    const { state } = service.apply(fixture.state, { type: 'forget' }, moment);
+    fixture.state = state as ReplicatedActorsState;
+    this.erasedAt = fixture.now;
+  }
+
+  /** Returns how far the time in a request's generated key is ahead of the service's. */
+  getKeyLead(request: Request): number {
+    return getKeyTime(this.#keys.get(request)) - this.fixture.now;
+  }
+
   /** Sends a first attempt before any retry, so that a rejection gives it a key with the service's time. */
   async attemptAlone(request: Request) {
     const result = await this.attempt(request);
     const now = getRejectionTime(this.#keys.get(request), result.reply);
     const isSkewed = request.isGenerated && Math.abs(this.skewMs) > TOLERANCE_MS;
-    assert.equal(now, isSkewed ? this.fixture.now : NaN);
-    if (!isSkewed) return result;
+    if (this.fixture.now > this.erasedAt + 2 * TOLERANCE_MS)
+      assert.equal(now, isSkewed ? this.fixture.now : NaN);
+    if (Number.isNaN(now) && !isSkewed) return result;
     assert.ok(!result.isApplied && result.reply.isDefinite);
     this.#keys.set(request, generateKey(now));
-    return this.attempt(request);
+    const second = await this.attempt(request);
+    assert.equal(getRejectionTime(this.#keys.get(request), second.reply), NaN);
+    return second;
   }
 
   /** Returns the response or the error, and whether the attempt had an effect. */
@@ -145,6 +169,7 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ hours: fc.constantFrom(0.001, 1, 7, 9, 24) }) },
   { weight: 3, arbitrary: fc.record({ flood: fc.constantFrom('chosen', 'generated') }) },
   { weight: 5, arbitrary: fc.constantFrom('toggle', 'toggle', 'delete', 'delete', 'crash') },
+  { weight: 1, arbitrary: fc.constant('erase' as const) },
 );
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
@@ -162,10 +187,6 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
   const promises = new Map<Request, Promised>();
   const firstSentAt = new Map<Request, number>();
   const arrivedFirstAttempts = new Set<Request>();
-  /** The error in each key's time. It remains only if a retry overtook the first attempt. */
-  const keySkews = new Map<Request, number>();
-  const countsAsChosen = (request: Request) =>
-    !request.isGenerated || (keySkews.get(request) as number) > TOLERANCE_MS;
   let floods = 0;
   await world.pass(100 * HOUR); // No erasure is due in the first hours after the epoch.
   await fixture.start('busy');
@@ -173,6 +194,7 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
     if (next === 'toggle') world.isOpen = !world.isOpen;
     else if (next === 'crash') fixture.restart();
     else if (next === 'delete') await world.delete('a');
+    else if (next === 'erase') await world.erase();
     else if ('hours' in next) await world.pass(next.hours * HOUR);
     else if ('flood' in next) {
       await world.flood(next.flood === 'generated');
@@ -187,23 +209,23 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
       const isRetry = attempt !== 'first';
       const isCopy = !isRetry && arrivedFirstAttempts.has(request);
       if (!isRetry) arrivedFirstAttempts.add(request);
-      if (isFirst) keySkews.set(request, isRetry || Math.abs(skewMs) <= TOLERANCE_MS ? skewMs : 0);
-      const keyAgeMs = elapsedMs - (keySkews.get(request) as number);
-      const isTimely = Math.abs(keyAgeMs) <= TOLERANCE_MS;
       const { reply, isApplied } = await (isFirst && !isRetry
         ? world.attemptAlone(request)
         : world.attempt(request, ageMs));
+      const keyAgeMs = -world.getKeyLead(request);
+      const isTimely = Math.abs(keyAgeMs) <= TOLERANCE_MS;
+      const mayBeErased = now - keyAgeMs < world.erasedAt + TOLERANCE_MS;
       const promised = promises.get(request);
       // The client sends only one first attempt. A prompt copy looks like a new request once its key is gone.
-      const isExcused =
-        isCopy && isTimely && !countsAsChosen(request) && promised?.mayBeEvicted(floods);
+      const isExcused = isCopy && isTimely && request.isGenerated && promised?.mayBeEvicted(floods);
       const isPromised = promised !== undefined && now < promised.until && !isExcused;
       if (isApplied && isPromised) throw new Error(`${request.name} was applied after its outcome`);
-      const mayBeOld = request.isGenerated && keyAgeMs >= DELETED_RETENTION_MS - MINUTE;
-      if (reply.code === 0 && !(isRetry && (mayBeOld || (request.isGenerated && floods > 1))))
+      const mayBeGone = keyAgeMs >= DELETED_RETENTION_MS - MINUTE || mayBeErased || floods > 1;
+      const isEarly = keyAgeMs < -TOLERANCE_MS;
+      if (reply.code === 0 && !(isRetry && request.isGenerated && (mayBeGone || isEarly)))
         throw reply;
       const isUntimely = request.isGenerated && !isRetry && !isTimely;
-      if (reply.code === 21 || (reply.code === 14 && !isUntimely)) throw reply;
+      if (reply.code === 21 || (reply.code === 14 && !isUntimely && !mayBeErased)) throw reply;
       if (isApplied && isUntimely) throw new Error(`${request.name} was applied at the wrong time`);
       const isRejected = reply.code === 0;
       if (!isRejected && isFirst && request.type === 'send' && isApplied !== world.isOpen)
@@ -211,15 +233,15 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
       const isFinal = isApplied || (request.isGenerated && isRetry && !(reply instanceof Error));
       const earlierFloods = floods;
       const promise = {
-        until: countsAsChosen(request) ? now + RETENTION_MS : Infinity,
+        until: request.isGenerated ? Infinity : now + RETENTION_MS,
         mayBeEvicted: (count: number) => !isRetry && count - earlierFloods > 1,
       };
       if (isApplied || (isFinal && !promised)) promises.set(request, promise);
     }
     if (fixture.state.actors.has('a')) continue;
     for (const [request, promised] of promises) {
-      if (countsAsChosen(request))
-        promised.until = Math.min(promised.until, fixture.now + DELETED_RETENTION_MS);
+      const lastsMs = next === 'erase' ? 0 : DELETED_RETENTION_MS;
+      if (!request.isGenerated) promised.until = Math.min(promised.until, fixture.now + lastsMs);
     }
   }
   await world.delete('a');
@@ -269,6 +291,18 @@ test.each<[string, Step[], number]>([
     ['toggle', first, 'delete', day, delayed],
     30 * HOUR,
   ],
+  ['a retry after an erase request', ['toggle', first, 'delete', 'erase', retry], 0],
+  ['a first attempt after an erase request', ['toggle', retry, 'delete', 'erase', first], 9000],
+  [
+    'a retry for an erased actor whose ID is in use again',
+    ['toggle', first, 'delete', 'erase', send, 'erase', retry],
+    0,
+  ],
+  [
+    'a retry that is as late as its clock is ahead',
+    ['toggle', retry, 'delete', day, delayed],
+    30 * HOUR,
+  ],
   ['a late copy of a first attempt', ['toggle', first, flood, flood, { hours: 1 }, first], 0],
   ['a retry after an erasure', ['toggle', first, 'delete', day, delayed], 0],
   ['a retry whose clock is slightly ahead', ['toggle', first, flood, flood, delayed], 9000],
@@ -279,6 +313,50 @@ test.each<[string, Step[], number]>([
   ],
 ])('%s has no second effect', async (_, sample, skewMs) => {
   await expect(check(sample, { skewMs })).resolves.toBeUndefined();
+});
+
+test('after an erase request, new actors start and the retries of older actors apply', async () => {
+  const world = Object.assign(new World(service.version), { isOpen: true });
+  const { fixture } = world;
+  await world.pass(100 * HOUR);
+  for (const id of ['a', 'gone']) await fixture.start(id);
+  await world.pass(MINUTE);
+  await world.delete('gone');
+  await world.erase();
+  expect(await world.attempt(generated, 700)).toMatchObject({ isApplied: true });
+  await world.delete('a');
+  expect(await world.attemptAlone(REQUESTS[2])).toMatchObject({ isApplied: true });
+});
+
+test.each(['an erase request', 'a day'])(
+  'a client whose clock is behind keeps its key if its retry applied before %s',
+  async (cause) => {
+    const world = Object.assign(new World(service.version), { isOpen: true });
+    const { fixture } = world;
+    await world.pass(100 * HOUR);
+    const key = world.generateKey(-MINUTE);
+    const body = { type: 'send', id: 'a', key, event: { type: 'pay', key } };
+    const start = fixture.now;
+    const serve = () =>
+      fixture.host.serve({ ...body, repeated_after_ms: fixture.now - start } as never);
+    const clock = jest.spyOn(Date, 'now').mockImplementation(() => fixture.now - MINUTE);
+    const call = new KeyClock().run(body, async () => {
+      if (body.key !== key) return serve();
+      await serve();
+      await world.delete('a');
+      await (cause === 'a day' ? world.pass(24 * HOUR) : world.erase());
+      return serve();
+    });
+    await expect(call.finally(() => clock.mockRestore())).rejects.toMatchObject({ code: 0 });
+    expect(world.paid).toEqual([key]);
+  },
+);
+
+test('an erase request with nothing to erase rejects no retry', async () => {
+  const world = Object.assign(new World(service.version), { isOpen: true });
+  await world.pass(100 * HOUR);
+  await world.erase();
+  expect(await world.attempt(generated, 700)).toMatchObject({ isApplied: true });
 });
 
 test('a first attempt is judged by when it arrived, however long it is queued', async () => {
@@ -318,8 +396,10 @@ test('a full state retains no more keys than one generation, and still takes fir
       const { reply } = await (ageMs ? world.attempt(request, ageMs) : world.attemptAlone(request));
       const isOrdinary = request.isGenerated && ageMs === undefined;
       const storesNothing = request.type === 'start' && ageMs === undefined;
+      const isEarly = request.isGenerated && skewMs > TOLERANCE_MS;
+      const rejection = isEarly ? "can't tell from the generated" : '--key-retention';
       expect(reply.message ?? 'accepted').toMatch(
-        isOrdinary || storesNothing ? 'accepted' : '--key-retention',
+        isOrdinary || storesNothing ? 'accepted' : rejection,
       );
       for (const _ of ['current', 'earlier']) await world.flood(true);
       expect(world.countRecords()).toBe(0);

@@ -88,7 +88,7 @@ export class Maintenance {
 
   /** Deletes the idempotency keys of all deleted actors. */
   eraseKeysNow(): Promise<void> {
-    return this.#requestErasurePass({ at: this.#owner.now(), isFinal: true });
+    return this.#requestErasurePass({ at: this.#owner.state.erasure?.doneAt ?? 0, isFinal: true });
   }
 
   /** Runs a task until it succeeds or the ownership ends. */

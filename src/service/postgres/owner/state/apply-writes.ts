@@ -79,6 +79,8 @@ export function applyWrites(
   const { state, keys } = applyCommands(environment, before.store, writes, now);
   const next = { ...before, store: state };
   for (const { notes } of writes) if (notes) next.notes = { ...next.notes, ...notes };
+  if (writes.some(({ command }) => command?.type === 'forget'))
+    next.notes = { ...next.notes, keysErasedAt: now };
   const draft: Draft = { changes: {}, next, rows: new Map() };
   addActors(draft, environment, writes);
   addMissingActors(draft, environment, writes);
