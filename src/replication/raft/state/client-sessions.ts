@@ -1,5 +1,6 @@
 import { type Json, RpcError } from 'maelstate';
 import { VersionedMap } from '../../collections/versioned-map.ts';
+import { formatExpiry, parseGeneration } from './session-generations.ts';
 
 /*
  * Client sessions, which make retries idempotent even when a retry goes to a different node. A
@@ -82,7 +83,7 @@ const clipErrorText = (text: string): string =>
 
 /**
  * Assumed upper bound on the time from sending a request to appending it to the log, in
- * milliseconds.
+ * milliseconds. Only a client without a generation depends on it. See `session-generations.ts`.
  */
 const MAX_TRANSIT_MS = 10_000;
 
@@ -111,10 +112,12 @@ function checkEvictedSession(
   { forgottenAt = 0 }: Pick<ClientSession, 'forgottenAt'>,
   { id, msgId, repeatedAfterMs }: ClientRequest,
   now: number,
+  hasGenerations: boolean,
 ): RpcError | undefined {
   if (repeatedAfterMs === undefined || forgottenAt <= now - repeatedAfterMs - MAX_TRANSIT_MS) {
     return undefined;
   }
+  if (hasGenerations && forgottenAt <= parseGeneration(id)) return undefined;
   const text = `The session of client ${id} may have been evicted since it first sent request ${msgId}`;
   return new RpcError(
     'timeout',
@@ -123,19 +126,40 @@ function checkEvictedSession(
 }
 
 /**
+ * Returns an error if a client has no session, and its generation has ended. That is final, so a node
+ * can report it even if its state is outdated.
+ */
+export function checkGeneration(
+  clients: ClientSessions,
+  { id }: ClientRequest,
+  now: number,
+): RpcError | undefined {
+  const { forgottenAt } = clients;
+  if (forgottenAt === 0 || findSession(clients, id) || !(parseGeneration(id) < forgottenAt))
+    return undefined;
+  const eviction = { generation: Math.ceil(forgottenAt), ageMs: Math.floor(now - forgottenAt) };
+  return new RpcError('timeout', formatExpiry(parseGeneration(id), eviction));
+}
+
+/**
  * Checks whether a request is a duplicate. Returns the cached reply if it was already applied, an
  * error if it must not be applied, or `undefined` if it is new.
  *
  * @param now Cluster time of the entry being applied.
+ * @param hasGenerations Whether the cluster's engine version has generations.
  */
 export function findCachedReply(
   clients: ClientSessions,
   request: ClientRequest,
   now: number,
+  hasGenerations = false,
 ): object | undefined {
   const { id, msgId } = request;
   const session = findSession(clients, id);
-  if (!session) return checkEvictedSession(clients, request, now);
+  if (!session) {
+    const expiry = hasGenerations ? checkGeneration(clients, request, now) : undefined;
+    return expiry ?? checkEvictedSession(clients, request, now, hasGenerations);
+  }
   const cached = session.replies.find(([replyId]) => replyId === msgId)?.[1];
   if (cached)
     return 'parts' in cached ? (cached.parts as object) : new RpcError(cached.code, cached.text);
@@ -145,7 +169,7 @@ export function findCachedReply(
       `Request ${msgId} is stale: client ${id} already reported that it is no longer waiting for the reply`,
     );
   }
-  const rejection = checkEvictedSession(session, request, now);
+  const rejection = checkEvictedSession(session, request, now, hasGenerations);
   if (rejection) return rejection;
   if (
     session.replies.length < MAX_REPLIES ||
