@@ -1,7 +1,12 @@
-import type { AnyActor, AnyStateMachine } from 'xstate';
+import type { AnyActor, AnyStateMachine, AnyStateNode } from 'xstate';
 import { quote } from '../wire/quote.ts';
 import { isStateMachine } from './internals.ts';
-import { getImplementations, getInterpreterScope } from './interpreter-internals.ts';
+import {
+  type BuiltinAction,
+  ENQUEUE_ACTIONS,
+  getImplementations,
+  getInterpreterScope,
+} from './interpreter-internals.ts';
 
 /**
  * Makes an actor throw where XState would ignore an action: if `enqueue` names an action that has no
@@ -10,7 +15,7 @@ import { getImplementations, getInterpreterScope } from './interpreter-internals
 export function refuseIgnoredActions(actor: AnyActor): void {
   const { logic } = actor;
   if (!isStateMachine(logic)) return;
-  refuseUnknownDelays(actor);
+  checkEnqueueCalls(actor);
   const scope = getInterpreterScope(actor);
   const { actionExecutor: execute } = scope;
   scope.actionExecutor = (action) => {
@@ -36,22 +41,25 @@ export function refuseIgnoredActions(actor: AnyActor): void {
   };
 }
 
-/** Marks the scope of an actor that refuses unknown delays. A built node has its own copy of this module. */
-const REFUSES_DELAYS = Symbol.for('maelstate.refusesUnknownDelays');
+/** Marks the scope of an actor that `checkEnqueueCalls` covers. A built node has its own copy of this module. */
+const IS_CHECKED = Symbol.for('maelstate.checksEnqueue');
 
 const checkedMachines = new WeakSet<AnyStateMachine>();
 
 /**
- * Makes a machine's actor throw where XState would send an event at once, because its delay has no
- * implementation. For ordinary actors of the same machine, such a delay still resolves to `undefined`.
+ * Makes a machine's actor throw where XState would send an event immediately, because its delay has no
+ * implementation, or would drop a late call of `enqueue`. Ordinary actors of the same machine are unaffected.
  */
-export function refuseUnknownDelays(actor: AnyActor): void {
+export function checkEnqueueCalls(actor: AnyActor): void {
   const machine: AnyStateMachine = actor.logic;
-  Reflect.set(getInterpreterScope(actor), REFUSES_DELAYS, true);
+  Reflect.set(getInterpreterScope(actor), IS_CHECKED, true);
   if (checkedMachines.has(machine)) return;
   checkedMachines.add(machine);
-  const refuse = (name: string) => (args: { self: object }) => {
-    if (!(REFUSES_DELAYS in getInterpreterScope(args.self))) return;
+  [...Object.values(getImplementations(machine).actions), ...listActions(machine.root)].forEach(
+    rejectLateEnqueue,
+  );
+  const reject = (name: string) => (args: { self: object }) => {
+    if (!(IS_CHECKED in getInterpreterScope(args.self))) return;
     throw new TypeError(
       `Delay ${quote(name)} in machine "${machine.id}" is not implemented. Correct the name, or define it in setup({ delays }).`,
     );
@@ -59,9 +67,52 @@ export function refuseUnknownDelays(actor: AnyActor): void {
   // Both interpreters resolve every named delay here, and nothing else reveals the name.
   const checked = new Proxy(machine.implementations.delays, {
     get: (delays, name) =>
-      Reflect.get(delays, name) ?? (typeof name === 'string' ? refuse(name) : undefined),
+      Reflect.get(delays, name) ?? (typeof name === 'string' ? reject(name) : undefined),
   });
   Reflect.set(machine.implementations, 'delays', checked);
+}
+
+function listActions(state: AnyStateNode): unknown[] {
+  const transitions = [
+    ...state.transitions.values(),
+    state.always ?? [],
+    Object(state.config.initial),
+  ];
+  const lists = transitions.flat().map(({ actions }) => actions);
+  return [
+    state.entry,
+    state.exit,
+    ...lists,
+    ...Object.values<AnyStateNode>(state.states).map(listActions),
+  ].flat();
+}
+
+type Resolve = BuiltinAction['resolve'];
+
+/** The replacement for the `resolve` function of `enqueueActions`, of which each copy of XState has one. */
+const checkedResolvers = new WeakMap<Resolve, Resolve>();
+
+/** XState's `enqueue` pushes to the list that `resolve` returns, which nothing reads after the step. */
+function rejectLateEnqueue(action: unknown): void {
+  const { type, resolve } = Object(action) as Partial<BuiltinAction>;
+  if (type !== ENQUEUE_ACTIONS || !resolve) return;
+  let checked = checkedResolvers.get(resolve);
+  if (!checked) {
+    checked = (scope, ...rest) => {
+      const result = resolve(scope, ...rest);
+      if (IS_CHECKED in scope)
+        Object.assign(result[2] ?? [], { push: throwLateEnqueue }).forEach(rejectLateEnqueue);
+      return result;
+    };
+    checkedResolvers.set(resolve, checked).set(checked, checked);
+  }
+  Reflect.set(action as object, 'resolve', checked);
+}
+
+export function throwLateEnqueue(): never {
+  throw new TypeError(
+    'enqueue was called after its enqueueActions callback returned, so the action cannot run. Invoke a promise instead, and use the action in onDone.',
+  );
 }
 
 export const createMissingActionError = (name: string | undefined, { id }: AnyStateMachine) =>

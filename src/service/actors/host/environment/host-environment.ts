@@ -17,7 +17,7 @@ export interface SharedLimits {
 export interface ActorSource {
   /** A shorter delay of the event loop can't cost this process its ownership. */
   readonly minStallMs?: number;
-  /** Whether a full state must refuse the idempotency keys that count toward its size. */
+  /** Whether a full state must reject the idempotency keys that count toward its size. */
   readonly hasManyKeys: boolean;
   /** Loads these actors into the state, and keeps them there until `work` settles. */
   hold<T>(ids: readonly string[], work: () => Promise<T>): Promise<T>;
