@@ -22,6 +22,9 @@ export const METADATA = 'maelstate.error';
 /** The prefix of fields that stand for `Symbol.for()` keys, which some libraries use to brand their errors. */
 const SYMBOL = 'maelstate.symbol:';
 
+/** The field with the values of a sent error's getters, for a receiver that doesn't know its class. */
+export const GETTERS = 'maelstate.getters';
+
 const MAX_LINEAGE_LENGTH = 1000;
 
 /** Finding a class takes time quadratic in the number of its ancestors, and a request can claim any number. */
@@ -32,7 +35,7 @@ const symbolNames = new Set<string>();
 const MAX_SYMBOLS = 1000;
 const MAX_SYMBOL_LENGTH = 200;
 
-interface Metadata extends ErrorClassId {
+export interface Metadata extends ErrorClassId {
   /** The fields that were not enumerable own properties of the error. */
   kinds: Record<string, 'inherited' | 'nonEnumerable'>;
 }
@@ -60,7 +63,7 @@ export function errorToRecord(error: Error, onLoss = () => {}): Record<string, u
       onLoss();
     }
   };
-  for (const key of ['name', 'message', ...findPrivateStateGetters(error)]) {
+  for (const key of ['name', 'message', ...readGetters(error).failed]) {
     if (!Object.hasOwn(error, key)) add(key, 'inherited');
   }
   for (const key of Reflect.ownKeys(error)) {
@@ -71,21 +74,22 @@ export function errorToRecord(error: Error, onLoss = () => {}): Record<string, u
   return record;
 }
 
-/** Returns the inherited getters that throw on a copy of the error, because they read private fields. */
-function findPrivateStateGetters(error: Error): string[] {
-  const keys: string[] = [];
+/** Calls the inherited getters on a copy of the error. Those that read private fields fail. */
+export function readGetters(error: Error) {
+  const values: Record<string, unknown> = {};
+  const failed: string[] = [];
   let prototype = Object.getPrototypeOf(error);
   const copy = Object.create(prototype, Object.getOwnPropertyDescriptors(error));
   for (; prototype && prototype !== Error.prototype; prototype = Object.getPrototypeOf(prototype)) {
     for (const [key, { get }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
       try {
-        get?.call(copy);
+        if (get && key !== '__proto__') values[key] = copy[key];
       } catch {
-        keys.push(key);
+        failed.push(key);
       }
     }
   }
-  return keys;
+  return { values, failed };
 }
 
 /**
@@ -96,7 +100,7 @@ function findPrivateStateGetters(error: Error): string[] {
  */
 export function restoreError(error: Error, record: unknown, isStored = true): Error {
   if (!isPlainObject(record)) throw new TypeError('Invalid error record');
-  const { [METADATA]: metadata, ...fields } = record;
+  const { [METADATA]: metadata, [GETTERS]: getters, ...fields } = record;
   if (metadata === undefined) {
     Object.setPrototypeOf(error, getBuiltInErrorPrototype(fields['name']));
     for (const key of Object.keys(fields))
@@ -114,7 +118,7 @@ export function restoreError(error: Error, record: unknown, isStored = true): Er
       error,
       getKnownErrorPrototype(id) ?? createSubstitutePrototype(id, fields['code']),
     );
-  else setNearestClass(error, isStored && !isClaimed ? id : { ...id, isClaimed: true });
+  else setNearestClass(error, isStored && !isClaimed ? id : { ...id, isClaimed: true }, getters);
   delete error.stack;
   const inherited: string[] = [];
   for (const [field, value] of Object.entries(fields)) {
@@ -129,13 +133,18 @@ export function restoreError(error: Error, record: unknown, isStored = true): Er
   return error;
 }
 
-function setNearestClass(error: object, id: ErrorClassId): void {
+function setNearestClass(error: object, id: ErrorClassId, getters: unknown): void {
   storedClasses.set(error, id);
   if (id.lineage.split('<', MAX_LINEAGE_CLASSES + 1).length > MAX_LINEAGE_CLASSES) return;
   const prototype = findErrorPrototype(id);
   if (!Reflect.setPrototypeOf(error, prototype) || !id.isClaimed) return;
-  if (hasLineage(prototype, id)) storedClasses.delete(error);
-  else watchInstanceof();
+  if (hasLineage(prototype, id)) return void storedClasses.delete(error);
+  watchInstanceof();
+  if (!isPlainObject(getters)) return;
+  // The values are inherited, so the real getters replace them if `instanceof` finds the class.
+  const substitute = Object.create(prototype);
+  for (const key of Object.keys(getters)) defineOwnProperty(substitute, key, getters[key], false);
+  defineOwnProperty(Object.setPrototypeOf(error, substitute), GETTERS, getters, false);
 }
 
 let isWatchingInstanceof = false;
@@ -149,7 +158,7 @@ function watchInstanceof(): void {
     const id = storedClasses.get(candidate);
     if (id?.isClaimed && original.call(Error, this.prototype) && !isNamesake(this.prototype, id)) {
       registerErrorPrototype(this.prototype);
-      setNearestClass(candidate, id);
+      setNearestClass(candidate, id, Reflect.get(candidate, GETTERS));
     }
     return original.call(this, candidate);
   }

@@ -251,7 +251,7 @@ export function encodePayload(name: 'event' | 'input', value: unknown): object {
   if (value === undefined) return {};
   if (isPlainJson(value)) return { [name]: value };
   try {
-    return { packed: pack(value) };
+    return { packed: pack(value, {}, { sendsGetters: true }) };
   } catch (error) {
     const { shortPath, message } = ValueError.at('', error);
     throw new TypeError(`Cannot serialize ${name}${shortPath}: ${message}`, { cause: error });

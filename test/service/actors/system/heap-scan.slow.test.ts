@@ -87,3 +87,45 @@ test.each(['its request', 'a step after a restart'])(
     expect(scans).toEqual([]);
   },
 );
+
+test.each(['its request', 'a step after a restart'])(
+  'a sent error has the getters of its unexported class in %s',
+  async (moment) => {
+    jest.resetModules();
+    const { encodePayload } =
+      await import('../../../../src/service/actors/values/serialization.ts');
+    jest.resetModules();
+    const { ActorHostFixture } = await import('../../../support/actors/actor-host-fixture.ts');
+    class DeclinedError extends Error {
+      status = 503;
+      get isTemporary() {
+        return this.status >= 500;
+      }
+      get codes() {
+        return [this.status];
+      }
+      get wrapped() {
+        return new DeclinedError('Wrapped');
+      }
+    }
+    const read = (error: any) => {
+      const before = [error.isTemporary, error.codes, error.wrapped?.message, Object.keys(error)];
+      const isDeclined = error instanceof DeclinedError;
+      error.status = 400;
+      return [...before, isDeclined, error.isTemporary];
+    };
+    const store = assign(({ event }) => ({ error: event['error'] }));
+    const look = assign(({ context }) => ({ seen: read(context['error']) }));
+    const isLater = moment !== 'its request';
+    const on = { put: { actions: isLater ? store : [store, look] }, look: { actions: look } };
+    const boxes = new ActorHostFixture(createMachine({ context: {}, on } as never));
+    const event = { type: 'put', error: new DeclinedError() };
+    await boxes.host.serve({ type: 'send', id: '1', ...encodePayload('event', event) });
+    if (isLater) {
+      boxes.restart();
+      await boxes.send('1', { type: 'look' });
+    }
+    const seen = [true, [503], 'Wrapped', ['status'], true, false];
+    expect(boxes.view('1').context).toMatchObject({ seen });
+  },
+);
