@@ -23,10 +23,6 @@ export const getBlockerKeys = ({ to: { machine, id }, definition }: Delivery) =>
 export class Blockers {
   readonly #blockers = new Map<string, Blocker>();
 
-  has(blockerKey: string): boolean {
-    return this.#blockers.has(blockerKey);
-  }
-
   /** Returns a blocker of any group that the delivery belongs to. */
   find(delivery: Delivery): Blocker | undefined {
     if (this.#blockers.size === 0) return undefined;
@@ -35,7 +31,9 @@ export class Blockers {
     return blockers.get(service) ?? blockers.get(definition) ?? blockers.get(actor);
   }
 
-  add(blockerKey: string, problem: string): Blocker {
+  /** Returns `undefined` if the group has a blocker already. */
+  add(blockerKey: string, problem: string): Blocker | undefined {
+    if (this.#blockers.has(blockerKey)) return undefined;
     let onCleared = () => {};
     const blocker: Blocker = {
       blockerKey,

@@ -27,8 +27,9 @@ export function getDeliveryMetrics(state: Pick<HostedActorsState, 'traffic' | 's
   const sent: Sample[] = [];
   const received: Sample[] = [];
   for (const { way, machine, event, count: value } of listTrafficCounts(state)) {
+    const result = way === 'from' ? 'taken' : way;
     if (way === 'to') sent.push({ labels: { to: machine, event }, value });
-    else received.push({ labels: { from: machine, event, result: RESULT_LABELS[way] }, value });
+    else received.push({ labels: { from: machine, event, result }, value });
   }
   const undelivered = { waiting: 0, refused: 0 };
   for (const [, deliveries] of state.sent)
@@ -39,5 +40,3 @@ export function getDeliveryMetrics(state: Pick<HostedActorsState, 'traffic' | 's
     undelivered_events: byLabel('status', Object.entries(undelivered)),
   });
 }
-
-const RESULT_LABELS = { from: 'taken', ignored: 'ignored', refused: 'refused' } as const;

@@ -81,19 +81,13 @@ export async function* fillErasureQueue(shards: ShardTables) {
     after = page?.last ?? null;
     if (page?.missing) {
       const rows = toQueueRows(
-        page.missing.map(([data, markedAt]) => [readActorId(data), markedAt]),
+        page.missing.map(([data, markedAt]) => [getKeyActorId(parseData({ data })[1]), markedAt]),
       );
       const insert = `${buildEnqueue(schema, '$2')} ON CONFLICT DO NOTHING`;
       await database.scan(insert, [machine, rows], BULK_TIMEOUT_MS);
     }
     yield;
   }
-}
-
-/** Returns the actor ID in the `data` column of an idempotency key. */
-function readActorId(data: string): string {
-  const [, key] = parseData({ data });
-  return getKeyActorId(key);
 }
 
 /**

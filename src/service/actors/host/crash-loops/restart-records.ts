@@ -33,13 +33,11 @@ const UNKNOWN_GROUP = 0;
 const getGroupSize = (role: Role | undefined): number | undefined =>
   typeof role === 'number' && role !== UNKNOWN_GROUP ? role : undefined;
 
-/** A crash counts against an actor only if the actor was on trial alone. */
-const isStrike = (role: Role): boolean => getGroupSize(role) === 1;
-
 const count = (restarts: Restarts, matches: (role: Role) => boolean) =>
   restarts.filter(([, role]) => matches(role)).length;
 
-export const countStrikes = (restarts: Restarts): number => count(restarts, isStrike);
+/** A crash counts against an actor only if the actor was on trial alone. */
+export const countStrikes = (restarts: Restarts): number => count(restarts, (role) => role === 1);
 
 export const getTrialMs = (restarts: Restarts): number =>
   Math.min(FIRST_TRIAL_MS * 2 ** count(restarts, (role) => role === 'passed'), WATCH_MS);

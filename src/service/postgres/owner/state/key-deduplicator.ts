@@ -22,16 +22,12 @@ const listKeys = ({ changes = [], untaken = [] }: Write) =>
 export class KeyDeduplicator {
   /** The keys of the commands in progress that no commit has inserted yet. */
   readonly #unchecked = new Set<string>();
-  readonly #found = new Map<string, KeyDigest>();
+  /** The stored keys of the commands that are running for the second time. */
+  readonly found = new Map<string, KeyDigest>();
   readonly #readKey: (key: string) => Promise<Map<string, KeyDigest>>;
 
   constructor(readKeys: (keys: string[]) => Promise<Map<string, KeyDigest>>) {
     this.#readKey = createBatchReader(readKeys);
-  }
-
-  /** The stored keys of the commands that are running for the second time. */
-  get found(): ReadonlyMap<string, KeyDigest> {
-    return this.#found;
   }
 
   async run<T>(key: string, command: () => Promise<T>): Promise<T> {
@@ -47,8 +43,8 @@ export class KeyDeduplicator {
     if (isChecked || isUnknown) return attempt;
     const digest = (await this.#readKey(key)).get(key);
     if (digest === undefined) return attempt;
-    this.#found.set(key, digest);
-    return command().finally(() => this.#found.delete(key));
+    this.found.set(key, digest);
+    return command().finally(() => this.found.delete(key));
   }
 
   markCommitted(write: Write): void {
