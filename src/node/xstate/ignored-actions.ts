@@ -109,7 +109,7 @@ function rejectLateEnqueue(action: unknown): void {
   Reflect.set(action as object, 'resolve', checked);
 }
 
-export function throwLateEnqueue(): never {
+function throwLateEnqueue(): never {
   throw new TypeError(
     'enqueue was called after its enqueueActions callback returned, so the action cannot run. Invoke a promise instead, and use the action in onDone.',
   );
