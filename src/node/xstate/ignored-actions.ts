@@ -6,6 +6,8 @@ import {
   ENQUEUE_ACTIONS,
   getImplementations,
   getInterpreterScope,
+  IS_CHECKED,
+  throwLateEnqueue,
 } from './interpreter-internals.ts';
 
 /**
@@ -40,9 +42,6 @@ export function refuseIgnoredActions(actor: AnyActor): void {
     execute(action);
   };
 }
-
-/** Marks the scope of an actor that `checkEnqueueCalls` covers. A built node has its own copy of this module. */
-const IS_CHECKED = Symbol.for('maelstate.checksEnqueue');
 
 const checkedMachines = new WeakSet<AnyStateMachine>();
 
@@ -107,12 +106,6 @@ function rejectLateEnqueue(action: unknown): void {
     checkedResolvers.set(resolve, checked).set(checked, checked);
   }
   Reflect.set(action as object, 'resolve', checked);
-}
-
-function throwLateEnqueue(): never {
-  throw new TypeError(
-    'enqueue was called after its enqueueActions callback returned, so the action cannot run. Invoke a promise instead, and use the action in onDone.',
-  );
 }
 
 export const createMissingActionError = (name: string | undefined, { id }: AnyStateMachine) =>

@@ -116,6 +116,15 @@ export const asBuiltinAction = (action: unknown) => action as ActionFunction & B
 export const ASSIGN = asBuiltinAction(assign({})).type;
 export const ENQUEUE_ACTIONS = asBuiltinAction(enqueueActions(() => {})).type;
 
+/** Marks the scope of an actor that `checkEnqueueCalls` covers. A built node has its own copy of this module. */
+export const IS_CHECKED = Symbol.for('maelstate.checksEnqueue');
+
+export function throwLateEnqueue(): never {
+  throw new TypeError(
+    'enqueue was called after its enqueueActions callback returned, so the action cannot run. Invoke a promise instead, and use the action in onDone.',
+  );
+}
+
 /** A state node's transitions by event descriptor, and its eventless transitions. */
 export interface StateNodeTransitions {
   transitions: ReadonlyMap<string, readonly Transition[]>;
