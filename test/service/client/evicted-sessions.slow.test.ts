@@ -25,16 +25,16 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
 });
 
-/** What happens to one attempt, and what the service does before the client continues. */
-const fate = fc.record({
+/** The outcome of one attempt, and whether an eviction follows it. */
+const outcome = fc.record({
   network: fc.constantFrom('works', 'works', 'loses the reply', 'holds the request'),
   evicts: fc.boolean(),
   passMs: fc.constantFrom(1, 700, 60_000),
 });
-type Fate = typeof fate extends fc.Arbitrary<infer T> ? T : never;
+type Outcome = typeof outcome extends fc.Arbitrary<infer T> ? T : never;
 
 /** Makes three calls, and delivers the held attempts after an eviction. Counts each call's effects. */
-async function play(fates: readonly Fate[], hasGenerations: boolean) {
+async function play(outcomes: readonly Outcome[], hasGenerations: boolean) {
   let now = 1_000_000;
   let clients = emptyClientSessions;
   jest.spyOn(performance, 'now').mockImplementation(() => now);
@@ -48,7 +48,7 @@ async function play(fates: readonly Fate[], hasGenerations: boolean) {
     return {};
   };
   const held: ClientRequest[] = [];
-  const remaining = [...fates];
+  const remaining = [...outcomes];
   const idleMs = hasGenerations ? 1 : 100_000; // Without generations, a rejection lasts until the deadline.
   let hasEvicted = false;
   const call: ClientTransport['call'] = async (body, msgId, _timeoutMs, _signal, suffix) => {
@@ -84,19 +84,19 @@ async function play(fates: readonly Fate[], hasGenerations: boolean) {
 }
 
 test('a write applies at most once, whatever is lost, delayed, or evicted', async () => {
-  const property = fc.asyncProperty(fc.array(fate, { maxLength: 7 }), async (fates) => {
-    expect(Math.max(...(await play(fates, true)))).toBeLessThanOrEqual(1);
+  const property = fc.asyncProperty(fc.array(outcome, { maxLength: 7 }), async (outcomes) => {
+    expect(Math.max(...(await play(outcomes, true)))).toBeLessThanOrEqual(1);
   });
   await fc.assert(property, { numRuns: runs(100, 600) });
 }, 120_000);
 
 test('without generations, a retry applies again if it is late and its session was evicted', async () => {
-  const fates: Fate[] = [
+  const outcomes: Outcome[] = [
     { network: 'loses the reply', evicts: false, passMs: 1 },
     { network: 'holds the request', evicts: true, passMs: 1 },
   ];
-  expect(await play(fates, false)).toEqual([2, 1, 1]);
-  expect(await play(fates, true)).toEqual([1, 1, 1]);
+  expect(await play(outcomes, false)).toEqual([2, 1, 1]);
+  expect(await play(outcomes, true)).toEqual([1, 1, 1]);
 });
 
 const counter = defineService({
@@ -147,7 +147,7 @@ test('over HTTP, a first attempt has no effect after its retry and an eviction',
 }, 120_000);
 
 describeOnNats('over NATS', () => {
-  test('a client whose session was evicted goes on writing', async () => {
+  test('a client whose session was evicted continues to write', async () => {
     const server = await NatsServer.start();
     cleanups.push(() => server.stop());
     const options = { nats: server.url, cluster: 'evictions' };

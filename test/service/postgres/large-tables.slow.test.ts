@@ -98,7 +98,7 @@ describeOnPostgres('with large tables', () => {
     120_000,
   );
 
-  test('an erasure leaves a generated key that was stored after it began', async () => {
+  test('an erasure leaves a generated key that was stored after it started', async () => {
     const service = await start(account);
     for (const id of ['early', 'late']) {
       await service.send(id, deposit);

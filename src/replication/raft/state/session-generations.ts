@@ -19,11 +19,11 @@ export interface Eviction {
 
 /** Returns the text of the error for an ID that can't open a session. Clients parse it. */
 export const formatExpiry = (expiredGeneration: number, { generation, ageMs }: Eviction): string =>
-  `The client has no session from generation ${expiredGeneration}, so the outcome of an earlier attempt is unknown. Generation ${generation} began ${ageMs} ms ago.`;
+  `The client has no session from generation ${expiredGeneration}, so the outcome of an earlier attempt is unknown. Generation ${generation} started ${ageMs} ms ago.`;
 
 /** Reverses `formatExpiry`. Returns `undefined` for any other text, even one about another generation. */
 export function parseExpiry(expiredGeneration: number, text: string): Eviction | undefined {
-  const [, generation, ageMs] = /Generation (\d+) began (\d+) ms ago\.$/.exec(text) ?? [];
+  const [, generation, ageMs] = /Generation (\d+) started (\d+) ms ago\.$/.exec(text) ?? [];
   const eviction = { generation: Number(generation), ageMs: Number(ageMs) };
   return text === formatExpiry(expiredGeneration, eviction) ? eviction : undefined;
 }

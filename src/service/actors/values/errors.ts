@@ -74,7 +74,7 @@ export function errorToRecord(error: Error, onLoss = () => {}): Record<string, u
   return record;
 }
 
-/** Calls the inherited getters on a copy of the error. Those that read private fields fail. */
+/** Calls the inherited getters on a copy of the error. A getter that reads private fields fails. */
 export function readGetters(error: Error) {
   const values: Record<string, unknown> = {};
   const failed: string[] = [];
