@@ -9,16 +9,16 @@ import type { Body } from '../node/wire/message.ts';
 /** Creates a transport for a node in this process. */
 export function createLocalTransport({ nodeAccess, ended }: RunningService): ClientTransport {
   const { requests, report } = nodeAccess;
-  const client = randomUUID();
+  const id = randomUUID();
   const transport = {
     hasEnded: false,
     keepsOrder: true,
     engine: async (): Promise<number> => (transport.hasEnded ? 0 : getEngineVersion(report())),
-    async call(body: Body, number: number, timeoutMs: number) {
+    async call(body: Body, number: number, timeoutMs: number, _?: unknown, idSuffix = '') {
       if (transport.hasEnded)
         throw new RpcError('temporarily-unavailable', 'The in-process service has stopped');
       // `ServiceClient` has already copied the request.
-      const reply = await requests.ask(body, { client, number }, timeoutMs);
+      const reply = await requests.ask(body, { client: id + idSuffix, number }, timeoutMs);
       if (reply.type === 'error' && reply['mayReorder']) transport.keepsOrder = false;
       return copyAsJson(unwrapReply(reply));
     },

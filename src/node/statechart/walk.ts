@@ -75,7 +75,7 @@ function addPart(
   const type = hasParams ? (reference as { type?: unknown }).type : reference;
   const name = typeof type === 'string' ? type : undefined;
   const named = state.machine.implementations[kind];
-  // Once a machine has run, reading an unknown delay returns a stand-in. See `refuseUnknownDelays`.
+  // Once a machine has run, reading an unknown delay returns a stand-in. See `checkEnqueueCalls`.
   const implementation = name === undefined ? reference : name in named ? named[name] : undefined;
   if (outer.includes(implementation)) return;
   parts.push({ kind, state, name, implementation });

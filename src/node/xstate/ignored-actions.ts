@@ -14,7 +14,7 @@ import {
  * Makes an actor throw where XState would ignore an action: if `enqueue` names an action that has no
  * implementation, or if a custom action returns a built-in action. Call it before any action runs.
  */
-export function refuseIgnoredActions(actor: AnyActor): void {
+export function rejectIgnoredActions(actor: AnyActor): void {
   const { logic } = actor;
   if (!isStateMachine(logic)) return;
   checkEnqueueCalls(actor);

@@ -48,7 +48,7 @@ test.each(places)("a late enqueue throws on XState's interpreter: %s", async (..
   await expect(late.call).resolves.toBeUndefined(); // An ordinary actor is unaffected.
 });
 
-test.each(places.slice(0, 1))('a late enqueue throws in a durable actor: %s', async (...args) => {
+test.each(places)('a late enqueue throws in a durable actor: %s', async (...args) => {
   const { late, machine } = define(...args);
   await new ActorHostFixture(machine).send('a', { type: 'go' });
   await expect(late.call).rejects.toThrow(LATE);

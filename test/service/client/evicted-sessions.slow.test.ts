@@ -15,6 +15,7 @@ import {
 } from '../../../src/replication/raft/state/client-sessions.ts';
 import { ServiceClient } from '../../../src/service/client/service-client.ts';
 import type { ClientTransport } from '../../../src/service/client/transports/client-transport.ts';
+import { LocalRequests } from '../../../src/service/common/local-requests.ts';
 import fc from '../../support/fast-check.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { runs } from '../../support/runs.ts';
@@ -144,6 +145,14 @@ test('over HTTP, a first attempt has no effect after its retry and an eviction',
   await evictAll();
   expect(await (await deliverHeld?.())?.json()).toMatchObject({ code: 0 });
   expect(await client.add({ by: 1 })).toEqual({ total: 2 });
+}, 120_000);
+
+test('an in-process client whose session was evicted continues to write', async () => {
+  const { service, evictAll } = await startCounter();
+  await evictAll();
+  const call = jest.spyOn(LocalRequests.prototype, 'ask');
+  expect(await service.add({ by: 1 })).toEqual({ total: 1 });
+  expect(call.mock.lastCall?.[1]?.client).toMatch(/--generation-[1-9]/);
 }, 120_000);
 
 describeOnNats('over NATS', () => {

@@ -16,6 +16,8 @@ import {
   type BuiltinAction,
   asBuiltinAction,
   type Guard,
+  IS_CHECKED,
+  throwLateEnqueue,
 } from '../../xstate/interpreter-internals.ts';
 
 const event = { type: '' };
@@ -43,7 +45,8 @@ export class ActionQueue {
   readonly #step: StepContext;
   readonly #enqueue: object;
   readonly #check: (guard: Guard) => boolean;
-  #steps: PreparedAction[] = [];
+  /** Set only while a callback runs. */
+  #steps: PreparedAction[] | undefined;
 
   constructor(stepContext: StepContext) {
     this.#step = stepContext;
@@ -70,13 +73,16 @@ export class ActionQueue {
     try {
       collect(args, params);
     } finally {
-      this.#steps = [];
+      this.#steps = undefined;
     }
     return steps;
   }
 
   #createEnqueue(): object {
-    const add = (step: PreparedAction) => void this.#steps.push(step);
+    const add = (step: PreparedAction) => {
+      if (this.#steps) this.#steps.push(step);
+      else if (IS_CHECKED in this.#step.scope) throwLateEnqueue();
+    };
     const addAction = (action: unknown) => add(this.#step.prepareAction(action as Action));
     const addBuiltin = (kind: BuiltinAction, definition: object) =>
       add(new BuiltinStep(kind, definition));
