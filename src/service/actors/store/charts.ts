@@ -20,7 +20,11 @@ export interface Charts {
   current: number;
   /** Versions by number. An actor without a version number belongs to the oldest one. */
   all: Record<number, ChartVersion>;
+  /** Since store version 6: the owner's records of past versions. See `past-versions.ts`. */
+  past?: string | undefined;
 }
+
+export type Version = Omit<ChartVersion, 'after'> & Pick<Charts, 'past'>;
 
 /** The part of a stored actor that is read here. */
 interface VersionedActor {
@@ -34,8 +38,8 @@ interface ActorCollection {
 
 /** Makes a machine version current, and removes versions that are no longer needed. */
 export function registerChartVersion(
-  { current, all }: Charts = { current: 0, all: {} },
-  { chart, renamed }: Omit<ChartVersion, 'after'>,
+  { current, all, past: stored }: Charts = { current: 0, all: {} },
+  { chart, renamed, past = stored }: Version,
   actors: ActorCollection,
 ): Charts {
   const versions = listVersions(all);
@@ -43,14 +47,11 @@ export function registerChartVersion(
   const existing = versions.findLast(
     ([, version]) => isSame(version) && version.renamed === renamed,
   );
-  if (existing) return { current: existing[0], all: pruneVersions(all, existing[0], actors) };
   // After a rollback, a known chart may have a new rename map.
   const [after] = versions.findLast(([, version]) => isSame(version)) ?? [current];
-  const next = Math.max(0, ...versions.map(([number]) => number)) + 1;
-  return {
-    current: next,
-    all: pruneVersions({ ...all, [next]: { chart, renamed, after } }, next, actors),
-  };
+  const next = existing?.[0] ?? Math.max(0, ...versions.map(([number]) => number)) + 1;
+  const added = { [next]: { chart, renamed, after }, ...all };
+  return { current: next, all: pruneVersions(added, next, actors), ...(past && { past }) };
 }
 
 const listVersions = (all: Charts['all']): [number, ChartVersion][] =>

@@ -13,4 +13,5 @@ export const SINCE_VERSION = {
   textDiffs: 4,
   keyRetention: 6,
   newestRecord: 6,
+  pastVersions: 6,
 };

@@ -63,6 +63,16 @@ describe('registerChartVersion', () => {
   });
 });
 
+it.each([
+  [5, undefined],
+  [6, '[]'],
+])('a store at version %i has the records of past versions %s', (version, past) => {
+  const { service } = actorStore;
+  const command = { type: 'run', token: 0, chart: 'a', renamed: '', past: '[]' };
+  const { state } = service.apply(service.initial, command, { now: 0, version });
+  expect((state as { charts: Charts }).charts.past).toBe(past);
+});
+
 describe('a cluster at store version 3', () => {
   it('accepts machine versions only after its last node is upgraded', () => {
     const { service } = actorStore;

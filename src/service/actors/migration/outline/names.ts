@@ -100,6 +100,12 @@ export function hasNamedElement(machine: MachineOutline, name: string): boolean 
   return found !== undefined && (!found.siblings || found.element !== undefined);
 }
 
+/** Like `hasNamedElement`, but not for an index, which passes to another element without an entry. */
+export function hasStableName(machine: MachineOutline, name: string): boolean {
+  const { siblings, element, path } = resolveName(machine, name) ?? {};
+  return siblings ? [element?.name, element?.src].some((key) => name.endsWith(`.${key}`)) : !!path;
+}
+
 /** Applies the entry whose key is the longest dotted prefix of the name. */
 export function applyRenames(names: Readonly<Renamed>, name: string): string | null {
   for (let end = name.length; end > 0; end = name.lastIndexOf('.', end - 1)) {
@@ -108,6 +114,13 @@ export function applyRenames(names: Readonly<Renamed>, name: string): string | n
   }
   return name;
 }
+
+export const filterEntries = (names: Renamed, test: (name: string, to: string | null) => unknown) =>
+  Object.fromEntries(Object.entries(names).filter(([name, to]) => test(name, to)));
+
+/** Returns the entries that `other` doesn't have. */
+export const subtract = (names: Renamed, other: Renamed) =>
+  filterEntries(names, (name, to) => other[name] !== to);
 
 export const getElements = (machine: MachineOutline, path: readonly string[], kind: ElementKind) =>
   getStateOutline(machine, path)?.[kind] ?? [];

@@ -46,7 +46,7 @@ function migrateEventType(
 
   // If a stored outline doesn't list its events, assume that the event mattered.
   const wasHandled = old.events === undefined || handlesEvent(old, type);
-  if (isHandled || !wasHandled) return type;
+  if ((isHandled && newType === type) || !wasHandled) return type;
   const added = (next.events ?? []).filter((eventType) => !old.events?.includes(eventType));
   const candidates = added
     .filter((eventType) => !isWildcard(eventType))

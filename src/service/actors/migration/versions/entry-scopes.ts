@@ -35,9 +35,9 @@ export interface ParsedVersion {
   renamed: Renamed;
   added: Renamed;
   isMarker: boolean;
-  /** See `findReusedNames`. */
-  reused: ReadonlyMap<string, string | null>;
-  /** Whether the next version has entries for reused names, which don't apply to this one. */
+  /** The entries of a marker that end in `UNCONFIRMED`. */
+  pending: Renamed;
+  /** Whether the next version has entries for unconfirmed names, which don't apply to this one. */
   skipsEntries?: true;
 }
 

@@ -1,10 +1,9 @@
 import type { AnyStateMachine } from 'xstate';
 import type { MachineModule } from '../../api/machine-module.ts';
 import type { MachineChange } from './machine-change.ts';
-import type { Charts } from '../../store/charts.ts';
+import type { Charts, Version } from '../../store/charts.ts';
 import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';
 import { withPreviousNames, RenameChain } from './renames.ts';
-import type { Version } from './rollback-target.ts';
 import { memoize } from '../../../common/memoize.ts';
 
 const serializeOutline = memoize((outline: MachineOutline) => JSON.stringify(outline));
