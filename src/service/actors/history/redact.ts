@@ -26,26 +26,18 @@ export function redactSerializedActor(
   text: string,
   names: readonly string[],
 ): string {
-  const redact = ({
-    children = {},
-    ...snapshot
-  }: PersistedActorSnapshot): PersistedActorSnapshot => {
+  const redact = (actor: PersistedActorSnapshot): PersistedActorSnapshot => {
+    const { children = {}, ...snapshot } = actor;
     const { context, input, output } = redactProperties(snapshot, names);
     const redactedChildren = Object.entries(children).map(([id, child]) => {
       return [id, { ...child, snapshot: redact(child.snapshot) }];
     });
     return { ...snapshot, context, input, output, children: Object.fromEntries(redactedChildren) };
   };
-  const { snapshot, timers, ended: _, ...otherFields } = deserializeActorState(machine, text);
-  const redacted = {
-    ...otherFields,
-    snapshot: redact(snapshot),
-    timers: timers.map((timer) => ({
-      ...timer,
-      ...redactProperties({ event: timer.event }, names),
-    })),
-    tasks: [],
-    journal: undefined,
-  };
+  const { snapshot, ended: _, ...system } = deserializeActorState(machine, text);
+  const timers = system.timers.map((timer) => {
+    return { ...timer, ...redactProperties({ event: timer.event }, names) };
+  });
+  const redacted = { ...system, snapshot: redact(snapshot), timers, tasks: [], journal: undefined };
   return serializeActorState(machine, redacted, 'history');
 }

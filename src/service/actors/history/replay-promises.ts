@@ -55,12 +55,10 @@ function* listRunning(
   if (status !== 'active') return;
   for (const [key, { src, snapshot }] of Object.entries(children)) {
     const { id = key, sessionId, value } = snapshot;
+    const name = typeof src === 'string' ? src : undefined;
     if (value !== undefined) yield* listRunning(snapshot, startedAt, id);
     else if (snapshot.status === 'active')
-      yield [
-        sessionId,
-        { src: typeof src === 'string' ? src : undefined, id, parentId, startedAt },
-      ];
+      yield [sessionId, { src: name, id, parentId, startedAt }];
   }
 }
 
