@@ -122,6 +122,15 @@ export const filterEntries = (names: Renamed, test: (name: string, to: string | 
 export const subtract = (names: Renamed, other: Renamed) =>
   filterEntries(names, (name, to) => other[name] !== to);
 
+/** Inverts a rename map. Omits removals, and new names that several old names map to. */
+export function invertRenames(renamed: Renamed): Renamed {
+  const names = Object.entries(renamed);
+  const isUnique = (next: string) => names.filter(([, target]) => target === next).length === 1;
+  return Object.fromEntries(
+    names.flatMap(([name, next]) => (next !== null && isUnique(next) ? [[next, name]] : [])),
+  );
+}
+
 export const getElements = (machine: MachineOutline, path: readonly string[], kind: ElementKind) =>
   getStateOutline(machine, path)?.[kind] ?? [];
 

@@ -1,7 +1,8 @@
 import { type AnyStateMachine, type AnyStateNode, pathToStateValue, type StateValue } from 'xstate';
+import { listKeyPaths } from '../../../../node/statechart/state-value.ts';
 import type { Renamed } from '../../api/machine-module.ts';
 import { getStateTags, parseStatePath, stringifyStateValue } from '../../state/states.ts';
-import { hasNamedElement, listDescendantPaths } from '../outline/names.ts';
+import { hasNamedElement, invertRenames, listDescendantPaths } from '../outline/names.ts';
 import type { MachineChange } from '../versions/machine-change.ts';
 
 /**
@@ -56,10 +57,7 @@ export function collectMissingStateRenames(
       Object.assign(names, deriveStateRenames(machine, before, after));
     } catch {} // A step may throw for a state that the actor isn't in.
   }
-  const entries = Object.entries(names);
-  const isUnique = (name: unknown) =>
-    entries.filter(([, otherName]) => otherName === name).length === 1;
-  return Object.fromEntries(entries.filter(([, name]) => isUnique(name)));
+  return invertRenames(invertRenames(names));
 }
 
 /**
@@ -118,7 +116,5 @@ const getStateEntries = (value: StateValue): [string, StateValue | undefined][] 
     ? [[value, undefined]]
     : (Object.entries(value) as [string, StateValue][]);
 
-const getDepth = (value: StateValue): number =>
-  typeof value === 'string'
-    ? 1
-    : Math.max(0, ...Object.values(value).map((inner) => 1 + getDepth(inner as StateValue)));
+const getDepth = (value: StateValue) =>
+  Math.max(0, ...listKeyPaths(value).map((path) => path.length));

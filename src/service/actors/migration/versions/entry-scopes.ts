@@ -49,7 +49,7 @@ export interface ParsedVersion {
 export function findEntryScope(name: string, version: ParsedVersion, all: ParsedVersion[]) {
   const { number, previous, outline, renamed, added } = version;
   const [list, kind] = /^(?:.*\.)?(after|invoke)(?=\.)/.exec(name) ?? [];
-  if (!list || !previous) return undefined;
+  if (!list || !previous || Object.hasOwn(version.pending, name)) return undefined;
   const entries = Object.entries(added).filter(([key]) => key.startsWith(`${list}.`));
   const resolve = (key: string | null) => resolveName(outline, key ?? '');
   const { siblings = [] } = resolve(list) ?? resolve(applyRenames(renamed, list)) ?? {};

@@ -24,10 +24,10 @@ export function findUndoneEntries(
   const isUnmapped = (name: string) =>
     !Object.hasOwn(renamed, name) && applyRenames(added, name) === name;
   const dropped = new Map(
-    Object.entries(before).filter(([old, next]) => {
+    Object.entries(subtract(before, renamed)).filter(([old, next]) => {
       const isTaken = Object.entries(added).some(([name, to]) => to === old && name !== next);
       if (next !== null && (isWithin(old, next) || isWithin(next, old))) return false;
-      return has(old) && renamed[old] !== next && !isTaken;
+      return has(old) && !isTaken;
     }),
   );
   const undone = [...dropped.keys()].flatMap((first) => {
@@ -56,7 +56,7 @@ export function findFreedNames(added: Renamed): Map<string, string | null> {
   return new Map(
     entries.flatMap(([old, next]) => {
       // The entry for a parent also renames the place that this entry frees.
-      const name = applyRenames(Object.fromEntries(entries.filter(([key]) => key !== old)), old);
+      const name = applyRenames(subtract(added, { [old]: next }), old);
       const keepsName = ([key, to]: (typeof entries)[number]) =>
         to !== null && name !== null && isWithin(key, old) && isWithin(to, name);
       return name === null || entries.some(keepsName) ? [] : [[name, next]];
