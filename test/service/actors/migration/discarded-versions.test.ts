@@ -266,7 +266,7 @@ test.each(KINDS)(
           if (step.startsActors) await service.startActors(running);
         }
         waits += service.listWaiting().length;
-        if (!mayWait) expect(service.listWaiting()).toEqual([]);
+        expect(mayWait ? [] : service.listWaiting()).toEqual([]);
         expect(await service.listWrongCalls()).toEqual([]);
       }),
       { numRuns: runs(60, 1500) },
