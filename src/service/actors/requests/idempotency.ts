@@ -14,7 +14,7 @@ import {
   parseKeyDigest,
   parseStoredKey,
 } from '../store/idempotency-keys.ts';
-import { memoize } from '../../common/memoize.ts';
+import { memoize } from '../../../node/wire/memoize.ts';
 import { getKeyTime, KEY_TOLERANCE_MS } from '../../common/unique-id.ts';
 
 /** How long an earlier attempt of a request is assumed to remain in flight. */

@@ -1,6 +1,6 @@
 import type { AnyStateMachine } from 'xstate';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
-import { memoize } from '../../common/memoize.ts';
+import { memoize } from '../../../node/wire/memoize.ts';
 
 /**
  * Maps each function and object in a machine's config and implementations to its path, such as

@@ -1,6 +1,6 @@
 import { type AnyStateMachine, pathToStateValue, type StateValue } from 'xstate';
 import { splitStateName } from '../../../node/statechart/paths.ts';
-import { memoize } from '../../common/memoize.ts';
+import { memoize } from '../../../node/wire/memoize.ts';
 
 const getTagCache = memoize<AnyStateMachine, Map<string, readonly string[] | undefined>>(
   () => new Map(),

@@ -1,6 +1,6 @@
 import type { Level } from '../../../../node/api/log.ts';
 import type { HostEnvironment } from './host-environment.ts';
-import { memoize } from '../../../common/memoize.ts';
+import { memoize } from '../../../../node/wire/memoize.ts';
 
 const MAX_LINES_PER_WINDOW = 10;
 const WINDOW_MS = 3600 * 1000;

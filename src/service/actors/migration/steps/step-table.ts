@@ -5,7 +5,7 @@ import { isResumable, type PersistedActor } from '../../state/persisted-actor.ts
 import { MigrationBlockedError } from '../../system/restore.ts';
 import { isPlainObject } from '../../values/properties.ts';
 import { hasLowerNumber, isVersionNumber } from '../versions/version-number.ts';
-import { memoize } from '../../../common/memoize.ts';
+import { memoize } from '../../../../node/wire/memoize.ts';
 
 /*
  * Each actor stores the steps that its data has, and runs only under a module with exactly those

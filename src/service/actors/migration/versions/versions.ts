@@ -4,7 +4,7 @@ import type { MachineChange } from './machine-change.ts';
 import type { Charts, Version } from '../../store/charts.ts';
 import { getMachineOutline, type MachineOutline } from '../outline/machine-outline.ts';
 import { withPreviousNames, RenameChain } from './renames.ts';
-import { memoize } from '../../../common/memoize.ts';
+import { memoize } from '../../../../node/wire/memoize.ts';
 
 const serializeOutline = memoize((outline: MachineOutline) => JSON.stringify(outline));
 
