@@ -12,6 +12,14 @@ export function raceWithAbort<T>(promise: Promise<T>, signal: AbortSignal | unde
   return waitForCallback((resolve, reject) => (promise.then(resolve, reject), () => {}), signal);
 }
 
+/** Settles like `promise`, or after `ms` like `onTimeout`. The work behind the promise continues. */
+export function waitAtMost<T>(promise: Promise<T>, ms: number, onTimeout: () => T | Promise<T>) {
+  return new Promise<T>((resolve, reject) => {
+    const timer = setTimeout(() => resolve(onTimeout()), ms);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
 /** Registers callbacks, and returns the function that removes them. */
 export type Register<T> = (
   resolve: (result: T) => void,

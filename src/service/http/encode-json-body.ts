@@ -1,6 +1,7 @@
 import { constants } from 'node:buffer';
 import { isBoxedPrimitive } from 'node:util/types';
 import { checkCollections } from '../../node/wire/json/check-collections.ts';
+import { hasToJson } from '../../node/wire/json/copy-json.ts';
 import { restoreNumbers } from '../../node/wire/json/exact-json.ts';
 
 /** The number of characters to collect before moving them out of the heap. */
@@ -76,22 +77,12 @@ export function encodeJsonBody(body: object): string | Buffer<ArrayBuffer> {
   return chunks.length === 0 ? rest : Buffer.concat([...chunks, Buffer.from(rest)]);
 }
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null;
-
-const hasToJson = (value: unknown): value is { toJSON(key: string): unknown } =>
-  isObject(value) && typeof value['toJSON'] === 'function';
-
 /** Node.js 20 has no `JSON.rawJSON()`. */
 const { isRawJSON } = JSON as { isRawJSON?(this: void, value: unknown): boolean };
 
 /** Returns whether a value's JSON consists of its members, and one of them can be long. */
 function isWorthSplitting(value: unknown): value is Record<string, unknown> {
   if (Array.isArray(value)) return value.some((item) => typeof item !== 'number');
-  return (
-    isObject(value) &&
-    !(Symbol.toStringTag in value) &&
-    !isBoxedPrimitive(value) &&
-    !isRawJSON?.(value)
-  );
+  if (typeof value !== 'object' || value === null) return false;
+  return !(Symbol.toStringTag in value) && !isBoxedPrimitive(value) && !isRawJSON?.(value);
 }

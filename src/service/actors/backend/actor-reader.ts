@@ -173,10 +173,7 @@ export class ActorReader {
     if (isAwake && details.status === 'waiting' && !details.waits) details.status = 'active';
     const dispatcher = this.#owner.getDispatcher();
     const undelivered = listUndeliveredOfSender(state, id, MAX_UNDELIVERED_IN_DETAILS, dispatcher);
-    return {
-      ...details,
-      ...(undelivered.length > 0 && { undelivered }),
-    };
+    return undelivered.length > 0 ? { ...details, undelivered } : details;
   }
 
   /** A version that an active actor has not reached was lost in a restore, so the watch starts over. */

@@ -23,12 +23,13 @@ import { getClientAddress } from '../requests/reply-address.ts';
 import { validateActorRequest } from '../requests/validate-request.ts';
 import { logHeapScans } from '../values/error-classes.ts';
 import { maskUserInfo } from '../masking/mask-text.ts';
+import { sleep } from '../../common/sleep.ts';
 
 /** Maximum number of concurrent requests per node. Additional requests are rejected. */
 const MAX_CONCURRENT_REQUESTS = 10_000;
 
 /** Delay before a request is retried. */
-const RETRY_DELAY_MS = 50;
+export const RETRY_DELAY_MS = 50;
 
 /** Total time allowed for a request, including all retries. */
 const REQUEST_TIMEOUT_MS = 5000;
@@ -276,7 +277,7 @@ export class ActorRequestHandler {
         if (this.#hasStopped || backend.getProblem?.() !== undefined || backend.now() > deadline)
           throw timeoutError ?? error;
       }
-      await waitBeforeRetry();
+      await sleep(RETRY_DELAY_MS);
       if (isCommand && (timeoutError || clientAgeMs !== undefined))
         request.repeated_after_ms = (clientAgeMs ?? 0) + Math.ceil(backend.now() - startedAt);
     }
@@ -335,7 +336,3 @@ function isSafeToRepeat(request: ActorRequestBody): boolean {
   if (isOwnerRequest(request)) return request.key !== undefined;
   return request.type !== 'resend' && request.type !== 'drop';
 }
-
-/** Resolves after `RETRY_DELAY_MS`. */
-export const waitBeforeRetry = () =>
-  new Promise<void>((resolve) => setTimeout(resolve, RETRY_DELAY_MS));

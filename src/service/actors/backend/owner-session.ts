@@ -13,6 +13,7 @@ import { listUndelivered } from '../messaging/undelivered.ts';
 import type { OutboxUpdate } from '../store/deliveries.ts';
 import { maskUrls } from '../masking/mask-text.ts';
 import type { SenderEnvironment } from '../messaging/delivery-sender.ts';
+import { sleep, waitAtMost } from '../../common/sleep.ts';
 
 /** How long `commitExit` waits. After that, the next owner recovers as it does after a crash. */
 const EXIT_TIMEOUT_MS = 3000;
@@ -24,7 +25,7 @@ const GRACE_POLL_MS = 20;
 /** Resolves when `isDone` returns `true`, or after `GRACE_MS`. */
 export async function waitBriefly(isDone: () => boolean): Promise<void> {
   for (let waitedMs = 0; waitedMs < GRACE_MS && !isDone(); waitedMs += GRACE_POLL_MS)
-    await new Promise((resolve) => setTimeout(resolve, GRACE_POLL_MS));
+    await sleep(GRACE_POLL_MS);
 }
 
 /** `setTimeout` doesn't count the time for which the host is suspended, so timers can be this late. */
@@ -134,11 +135,9 @@ export class OwnerSession {
 
   /** Commits what only this owner knows: which events were accepted, and that it isn't crashing. */
   commitExit(): Promise<unknown> {
-    return (this.#exitCommitted ??= new Promise((resolve) => {
-      const timer = setTimeout(resolve, EXIT_TIMEOUT_MS);
-      const commits = [this.host.recordGracefulExit(), this.dispatcher.flush()];
-      void Promise.allSettled(commits).then(() => resolve(clearTimeout(timer)));
-    }));
+    if (this.#exitCommitted) return this.#exitCommitted;
+    const commits = Promise.allSettled([this.host.recordGracefulExit(), this.dispatcher.flush()]);
+    return (this.#exitCommitted = waitAtMost<unknown>(commits, EXIT_TIMEOUT_MS, () => {}));
   }
 
   stop(): void {

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { TransientError } from './database-error.ts';
+import { waitAtMost } from '../../common/sleep.ts';
 
 /** Resolves after a time, or as soon as the signal is aborted. */
 export const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
@@ -9,13 +10,8 @@ export const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
 export class IdleTimer {
   wake = (): void => {};
 
-  async sleep(maxMs: number): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    await new Promise<void>((resolve) => {
-      this.wake = resolve;
-      timer = setTimeout(resolve, maxMs);
-    });
-    clearTimeout(timer);
+  sleep(maxMs: number): Promise<void> {
+    return waitAtMost(new Promise<void>((resolve) => (this.wake = resolve)), maxMs, () => {});
   }
 }
 

@@ -22,16 +22,7 @@ export type AtomicWrite = (
 ) => Promise<unknown>;
 
 /** The writes of an `ActorHost`. Each one is atomic, and rejects if ownership was lost. */
-export interface ActorWriter {
-  /** Writes nothing. A response that is based on cached state must wait for it. */
-  confirmOwnership(): Promise<unknown>;
-  /** Has no `change` if the actor didn't change. `unhandled` is the record of a retry that had no effect. */
-  commitStep: AtomicWrite;
-  /** Stores an actor's record without running the actor. */
-  replaceActor(id: string, actor: PersistedActor): Promise<unknown>;
-  deleteActor(id: string, record?: IdempotencyRecord): Promise<unknown>;
-  recordDeliveries(updates: DeliveryUpdates): Promise<unknown>;
-}
+export type ActorWriter = ReturnType<typeof createActorWriter>;
 
 /** Returns whether a write failed for a reason that is unrelated to the actor and its step. */
 export const isStorageFailure = (error: unknown): error is RpcError =>
@@ -44,14 +35,17 @@ function rethrowWithOutcome(error: unknown): never {
   throw new RpcError('crash', `The outcome of a write is unknown: ${getErrorMessage(error)}`);
 }
 
-export function createActorWriter(keep: AtomicWrite): ActorWriter {
+export function createActorWriter(keep: AtomicWrite) {
   const write: AtomicWrite = (change, unhandled, deliveries) =>
     keep(change, unhandled, deliveries).catch(rethrowWithOutcome);
   return {
+    /** Writes nothing. A response that is based on cached state must wait for it. */
     confirmOwnership: () => write(),
+    /** Has no `change` if the actor didn't change. `unhandled` is the record of a retry that had no effect. */
     commitStep: write,
-    replaceActor: (id, actor) => write({ id, actor }),
-    deleteActor: (id, record) => write({ id, ...record }),
-    recordDeliveries: (updates) => write(undefined, undefined, updates),
+    /** Stores an actor's record without running the actor. */
+    replaceActor: (id: string, actor: PersistedActor) => write({ id, actor }),
+    deleteActor: (id: string, record?: IdempotencyRecord) => write({ id, ...record }),
+    recordDeliveries: (updates: DeliveryUpdates) => write(undefined, undefined, updates),
   };
 }

@@ -2,13 +2,7 @@ import type { Metric } from '../../../../node/api/metric.ts';
 import { toMetrics } from '../../../common/metric.ts';
 
 /** Statistics for one named promise actor since the process started. */
-interface PromiseCounters {
-  done: number;
-  error: number;
-  seconds: number;
-  running: number;
-  waiting: number;
-}
+type PromiseCounters = Record<'done' | 'error' | 'seconds' | 'running' | 'waiting', number>;
 
 /**
  * The number of names that are counted separately. A promise that is spawned from inline logic is
