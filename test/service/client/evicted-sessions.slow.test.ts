@@ -1,6 +1,9 @@
 import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { RpcError } from 'maelstate';
@@ -13,6 +16,7 @@ import {
   emptyClientSessions,
   findCachedReply,
 } from '../../../src/replication/raft/state/client-sessions.ts';
+import { parseExpiry } from '../../../src/replication/raft/state/session-generations.ts';
 import { ServiceClient } from '../../../src/service/client/service-client.ts';
 import type { ClientTransport } from '../../../src/service/client/transports/client-transport.ts';
 import { LocalRequests } from '../../../src/service/common/local-requests.ts';
@@ -154,6 +158,36 @@ test('an in-process client whose session was evicted continues to write', async 
   expect(await service.add({ by: 1 })).toEqual({ total: 1 });
   expect(call.mock.lastCall?.[1]?.client).toMatch(/--generation-[1-9]/);
 }, 120_000);
+
+/** Writes once, and restores the log with a clock that is `skewMs` ahead of the first. */
+async function restoreCounter(skewMs: number) {
+  const dataDir = await mkdtemp(join(tmpdir(), 'restored-sessions-'));
+  cleanups.push(() => rm(dataDir, { recursive: true }));
+  await (await startCounter({ dataDir })).service.close();
+  const { now } = Date;
+  jest.spyOn(Date, 'now').mockImplementation(() => now() + skewMs);
+  const restore = join(dataDir, 'n0', 'log');
+  return startCounter({ dataDir: join(dataDir, 'restored'), restore, totalTimeoutMs: 10_000 });
+}
+
+test.each([-3_600_000, 3_600_000])(
+  'sessions end at the restore, if its clock is %i ms ahead',
+  async (skewMs) => {
+    const startedAt = performance.now();
+    const { forward } = await restoreCounter(skewMs);
+    const headers = { 'maelstate-client': 'a--generation-0', 'maelstate-request': '1' };
+    const body = '{"by":1,"first_incomplete":1,"repeated_after_ms":1}';
+    const reply: any = await (await forward('/add', { method: 'POST', headers, body })).json();
+    expect(parseExpiry(0, reply.text)?.ageMs).toBeLessThan(performance.now() - startedAt);
+  },
+  120_000,
+);
+
+test('a generation from before a restore does not exempt a retry from the check of its age', () => {
+  const clients = { ...emptyClientSessions, forgottenAt: 1000 };
+  const retry = { id: 'c--generation-9000', msgId: 1, firstIncomplete: 1, repeatedAfterMs: 500 };
+  expect(findCachedReply(clients, retry, 1200, true)).toMatchObject({ code: 0 });
+});
 
 describeOnNats('over NATS', () => {
   test('a client whose session was evicted continues to write', async () => {

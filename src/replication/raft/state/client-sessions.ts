@@ -117,7 +117,8 @@ function checkEvictedSession(
   if (repeatedAfterMs === undefined || forgottenAt <= now - repeatedAfterMs - MAX_TRANSIT_MS) {
     return undefined;
   }
-  if (hasGenerations && forgottenAt <= parseGeneration(id)) return undefined;
+  // A later generation is from before a restore, so it can have had another session.
+  if (hasGenerations && Math.ceil(forgottenAt) === parseGeneration(id)) return undefined;
   const text = `The session of client ${id} may have been evicted since it first sent request ${msgId}`;
   return new RpcError(
     'timeout',
@@ -137,7 +138,8 @@ export function checkGeneration(
   const { forgottenAt } = clients;
   if (forgottenAt === 0 || findSession(clients, id) || !(parseGeneration(id) < forgottenAt))
     return undefined;
-  const eviction = { generation: Math.ceil(forgottenAt), ageMs: Math.floor(now - forgottenAt) };
+  const ageMs = Math.max(0, Math.floor(now - forgottenAt));
+  const eviction = { generation: Math.ceil(forgottenAt), ageMs };
   return new RpcError('timeout', formatExpiry(parseGeneration(id), eviction));
 }
 
