@@ -1,6 +1,7 @@
 import { isErrorEvent } from '../../../node/statechart/events.ts';
 import { getTextFormat, pack, TAGGED_JSON_PREFIX, unpack } from '../values/serialization.ts';
 import { Tagged } from '../values/encoder.ts';
+import { GETTERS } from '../values/errors.ts';
 import { isError, isPlainObject } from '../values/properties.ts';
 import { collectParts, copyMembers } from './copy-members.ts';
 import {
@@ -204,11 +205,17 @@ export class ErrorMasker {
     }
     // An earlier occurrence may have been masked, so the value that holds this one must be replaced too.
     if (this.revision > 0 && this.#masked.has(part)) this.revision++;
-    return copyMembers(part, this.#masked, (member, key) =>
+    const { revision } = this;
+    const copy = copyMembers(part, this.#masked, (member, key) =>
       member !== undefined && this.#isSecret(part, key)
         ? this.#replace(member, REDACTED)
         : this.#maskPart(member),
     );
+    // The sender computed its getters' values from the unmasked error.
+    const getters = this.revision > revision && isError(copy) && Reflect.get(copy, GETTERS);
+    for (const [key, value] of Object.entries(getters || {}))
+      if (value && typeof value !== 'boolean' && typeof value !== 'number') getters[key] = REDACTED;
+    return copy;
   }
 
   /** Headers can be properties, map entries, a list such as `rawHeaders`, or objects with a `name` and a `value`. */
