@@ -181,6 +181,19 @@ test('an actor that waits after a rollback continues in a corrected version with
   expect([service.listWaiting(), await service.listWrongCalls()]).toEqual([[], []]);
 });
 
+test.each(KINDS)(
+  '%s continue after the removal of an entry that a failed deployment omitted',
+  async (kind) => {
+    const service = startService(kind, original);
+    const unmapped = createRelease('v2', 'ac');
+    for (const release of [unmapped, original]) await service.deploy(release);
+    await service.deploy(unmapped, { b: 'c' });
+    await service.startActors(unmapped);
+    await service.deploy(unmapped);
+    expect([service.listWaiting(), await service.listWrongCalls()]).toEqual([[], []]);
+  },
+);
+
 test('the store has records of the last 50 versions, and recognizes the oldest', async () => {
   const service = startService('states', createRelease('v0', 'ab'));
   for (const release of [original, shifted]) await service.deploy(release);

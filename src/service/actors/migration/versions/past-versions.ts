@@ -79,3 +79,6 @@ export function retainOrigins(from: PastVersion, added: Renamed, unconfirmed: Re
     ...Object.fromEntries(names.map((name) => [name, `${name}#${id}`])),
   };
 }
+
+/** Returns whether an origin came from `retainOrigins`. */
+export const isFreedOrigin = (origin: string) => origin.includes('#');

@@ -14,6 +14,7 @@ import {
   describeVersion,
   findName,
   getOrigin,
+  isFreedOrigin,
   moveOrigins,
   type PastVersion,
   retainOrigins,
@@ -113,14 +114,17 @@ const findSpentEntries = (before: OutlinedVersion, target: OutlinedVersion) =>
 function findChangedNames(before: OutlinedVersion, target: OutlinedVersion, applied: Renamed) {
   // Without a change to the structure, the entries for timers and invocations were late entries.
   const had = before.structure === target.structure ? findState : hasStableName;
+  const isSameMachine = JSON.stringify(before.outline) === JSON.stringify(target.outline);
   const changed: Renamed = {};
   for (const name of Object.keys({ ...before.origins, ...target.origins })) {
     const [origin, to] = [getOrigin(before, name), applyRenames(applied, name)];
     if (!had(before.outline, name) || Object.hasOwn(applied, name)) continue;
     if (to === null || origin === getOrigin(target, to)) continue;
     const likely = findName(target, target.outline, origin);
+    // The record of a deployment that omitted an entry doesn't show where the new name came from.
+    const wasUnmapped = isSameMachine && !isFreedOrigin(origin);
     if (likely) changed[name] = likely + UNCONFIRMED;
-    else if (hasNamedElement(target.outline, to)) changed[name] = name + RETAKEN;
+    else if (hasNamedElement(target.outline, to) && !wasUnmapped) changed[name] = name + RETAKEN;
   }
   return changed;
 }
