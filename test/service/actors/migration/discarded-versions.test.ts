@@ -2,6 +2,9 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { fromPromise, raise, spawnChild } from 'xstate';
 import type { Renamed } from '../../../../src/service/actors/api/machine-module.ts';
+import { listVersionsToRegister } from '../../../../src/service/actors/migration/versions/marker-version.ts';
+import { serializeMachineVersion } from '../../../../src/service/actors/migration/versions/versions.ts';
+import { registerChartVersion } from '../../../../src/service/actors/store/charts.ts';
 import { ActorHostFixture } from '../../../support/actors/actor-host-fixture.ts';
 import { createOrder, deploy } from '../../../support/actors/deployments.ts';
 import { runs } from '../../../support/runs.ts';
@@ -75,6 +78,7 @@ function startService(kind: Kind, first: Release) {
   const listWaiting = () => actors.filter(([id]) => fixture.view(id).status !== 'active');
   return {
     fixture,
+    createVersion,
     listWaiting,
     async deploy(release: Release, extra: Release['renamed'] = {}) {
       const entries = Object.entries({ ...release.renamed, ...extra });
@@ -193,6 +197,22 @@ test.each(KINDS)(
     expect([service.listWaiting(), await service.listWrongCalls()]).toEqual([[], []]);
   },
 );
+
+test('the records survive a change of leader between a marker and its version', async () => {
+  const service = startService('states', original);
+  for (const release of [shifted, cleaned]) await service.deploy(release);
+  const { state } = service.fixture;
+  const version = serializeMachineVersion(service.createVersion(original));
+  const [marker] = listVersionsToRegister(state.charts, version);
+  const charts = registerChartVersion(state.charts, marker!, state.actors);
+  service.fixture.state = { ...state, charts };
+  await service.deploy(original);
+  await service.startActors(original);
+  await service.deploy(createRelease('v4', 'ab'));
+  await service.deploy(cleaned);
+  expect(await service.listWrongCalls()).toEqual([]);
+  expect(JSON.parse(service.fixture.state.charts!.past!)).toHaveLength(4);
+});
 
 test('the store has records of the last 50 versions, and recognizes the oldest', async () => {
   const service = startService('states', createRelease('v0', 'ab'));

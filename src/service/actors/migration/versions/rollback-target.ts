@@ -19,7 +19,7 @@ import {
   type PastVersion,
   retainOrigins,
 } from './past-versions.ts';
-import { RenameChain } from './renames.ts';
+import { isMarker, RenameChain } from './renames.ts';
 import { findUndoneEntries, RETAKEN, UNCONFIRMED } from './reused-names.ts';
 
 type OutlinedVersion = PastVersion & { outline: MachineOutline };
@@ -55,7 +55,10 @@ export function reviewVersion(charts: Charts, version: Version) {
   const base = copies.find(({ id }) => id === own.id) ?? copies.at(-1) ?? earlier ?? current;
 
   let past: PastVersion[] = JSON.parse(charts.past ?? '[]');
-  const findRecord = ({ id }: PastVersion) => past.find((record) => record.id === id);
+  // A marker is current if the leader changed before it registered the marker's version.
+  const marker = isMarker(current.source.renamed) ? current : undefined;
+  const findRecord = ({ id }: PastVersion) =>
+    id === marker?.id ? past.at(-1) : past.find((record) => record.id === id);
   // Origins are comparable only along recorded deployments, so a gap discards the records.
   if (!findRecord(current) || !findRecord(base)) past = [describeVersion(base.source)];
   if (base.id === own.id)
