@@ -62,7 +62,7 @@ export function removeMutants(): void {
 function copyModule(name: string): string {
   const directory = join(mutants, name.replaceAll(/\W+/g, '-'));
   cpSync(join(sources, 'interpreter'), join(directory, 'fast'), { recursive: true });
-  for (const dependency of ['statechart', 'xstate'])
+  for (const dependency of ['statechart', 'xstate', 'wire/memoize.ts'])
     cpSync(join(sources, dependency), join(directory, dependency), { recursive: true });
   return directory;
 }
