@@ -36,8 +36,8 @@ const getKey = (index) => `user/${(index * 7919) % KEY_COUNT}`;
 
 async function runProcess({ service, pattern, ...options }) {
   const client = await serve(services[service](), {
-    ...options,
     cluster: 'bench',
+    ...options,
     nodes: 'auto',
     log() {},
   });
@@ -62,16 +62,20 @@ async function run(options) {
   return result;
 }
 
-/** Returns the median CPU time of the starts, and the fewest keys that one of them had. */
+/** Returns the median CPU time of the starts, and its ratio to that of a start without data. */
 async function measure(service, pattern) {
   const folder = mkdtempSync(join(tmpdir(), 'stream-load-'));
   const { child, url: nats } = await startNats(folder);
   try {
     await run({ nats, service, pattern });
-    const loads = [];
-    for (let round = 0; round < ROUNDS; round++) loads.push(await run({ nats, service }));
-    const keyCount = Math.min(...loads.map((load) => load.keyCount));
-    return `${median(loads.map(({ cpuMs }) => cpuMs)).toFixed(0)} ms, ${keyCount} keys`;
+    const [loads, ratios] = [[], []];
+    for (let round = 0; round < ROUNDS; round++) {
+      const { cpuMs, keyCount } = await run({ nats, service });
+      if (keyCount !== KEY_COUNT) throw new Error(`A start has only ${keyCount} keys`);
+      loads.push(cpuMs);
+      ratios.push(cpuMs / (await run({ nats, service, cluster: 'empty' })).cpuMs);
+    }
+    return `${median(loads).toFixed(0)} ms, ${median(ratios).toFixed(1)} times empty`;
   } finally {
     child.kill('SIGKILL');
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });

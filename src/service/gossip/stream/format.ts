@@ -1,6 +1,11 @@
 import { StringDecoder } from 'node:string_decoder';
 import { wallClock } from '../../../node/runtime/process-environment.ts';
-import { parseJson, stringifyExact } from '../../../node/wire/json/exact-json.ts';
+import {
+  EXACT_NUMBER_PREFIX,
+  parseJson,
+  restoreNumbers,
+  stringifyExact,
+} from '../../../node/wire/json/exact-json.ts';
 import type { Json } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { EntryRange } from '../../../replication/gossip/crdts/replicated-log.ts';
@@ -13,8 +18,8 @@ import type { StoredWeights } from '../../../replication/gossip/crdts/weights.ts
  * - `copies.ORIGIN`: a `Batch` with the latest writes of a process that has no peer. A later message on
  *   `entries` usually repeats them, so that a start doesn't need a request for each write.
  * - `parts.ID`: lines of JSON, cut at any byte. The first line is the checkpoint's version vector. Each
- *   other line is a `RegisterBlock` of a map's state, or else a range. Format 1 has an entry for each key instead
- *   of the blocks.
+ *   other line is a `RegisterBlock` of a map's state, or else a range. An exact number is a prefixed string.
+ *   Format 1 has an entry for each key instead of the blocks, and writes an exact number as a number.
  * - `checkpoint`: a `Checkpoint`.
  */
 
@@ -73,7 +78,7 @@ export function* encodeParts(items: Iterable<unknown>, maxBytes: number): Genera
       yield rest.subarray(0, maxBytes);
   }
   for (const item of items) {
-    text += `${stringifyExact(item)}\n`;
+    text += `${JSON.stringify(item)}\n`;
     if (rest.length + text.length >= maxBytes) yield* cut(maxBytes);
   }
   yield* cut(1);
@@ -83,7 +88,12 @@ export function* encodeParts(items: Iterable<unknown>, maxBytes: number): Genera
  * Returns a function that takes each part in turn. It returns the items that end in that part, or
  * `undefined` if they aren't JSON, because an earlier part is missing.
  */
-export function createPartDecoder(): (part: Buffer) => Json[] | undefined {
+export function createPartDecoder(format: number): (part: Buffer) => Json[] | undefined {
+  // A search for the prefix is much faster than a search for long numbers.
+  const parse = (line: string) =>
+    format === 1 || line.includes(EXACT_NUMBER_PREFIX)
+      ? parseJson(restoreNumbers(line))
+      : JSON.parse(line);
   const decoder = new StringDecoder();
   let rest = '';
   return (part) => {
@@ -91,7 +101,7 @@ export function createPartDecoder(): (part: Buffer) => Json[] | undefined {
     lines[0] = rest + lines[0];
     rest = lines.pop()!;
     try {
-      return lines.map((line) => parseJson(line) as Json);
+      return lines.map(parse);
     } catch {
       return undefined;
     }

@@ -119,7 +119,7 @@ export class StreamReader {
     if (checkpoint.parts.first >= checkpointSeq) return empty;
 
     const { through, parts, map } = checkpoint;
-    const decode = createPartDecoder();
+    const decode = createPartDecoder(checkpoint.format);
     const isMerged = () => covers(this.#node.getLog(), version!);
     const items: unknown[] = [];
     let version: VersionVector | undefined;
