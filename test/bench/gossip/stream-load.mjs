@@ -62,7 +62,7 @@ async function run(options) {
   return result;
 }
 
-/** Returns the median CPU time of the starts, and its ratio to that of a start without data. */
+/** Returns the median CPU time of the starts, and its ratio to a start without data. */
 async function measure(service, pattern) {
   const folder = mkdtempSync(join(tmpdir(), 'stream-load-'));
   const { child, url: nats } = await startNats(folder);
