@@ -33,12 +33,8 @@ const parseEvents = (machine: AnyStateMachine, { events }: HistoryRecord) =>
   deserializeActorState(machine, events) as unknown as StoredEvents;
 
 /** Returns the events of a history record. */
-export function parseHistoryEvents(
-  machine: AnyStateMachine,
-  record: HistoryRecord,
-): ActorHistoryEvent[] {
-  return parseEvents(machine, record).events;
-}
+export const parseHistoryEvents = (machine: AnyStateMachine, record: HistoryRecord) =>
+  parseEvents(machine, record).events;
 
 /** Masks the errors that a record's step received. Stored errors can contain URL credentials. */
 export function maskHistoryRecord(machine: AnyStateMachine, record: HistoryRecord): HistoryRecord {
@@ -93,8 +89,5 @@ const formatSentEvent = ({ key: delivery, to, event }: NonNullable<HistoryRecord
 
 function formatEvent(event: ActorHistoryEvent) {
   const child = event[CHILD_ID_KEY];
-  return {
-    ...copyEvent(maskReason(event)),
-    ...(child !== undefined && { to: child }),
-  };
+  return { ...copyEvent(maskReason(event)), ...(child !== undefined && { to: child }) };
 }
