@@ -8,7 +8,8 @@ import { SERVER_FAULTS } from './simulated-nats.ts';
 const firstSeed = Number(process.env['SEED'] ?? 1);
 const range = Array.from({ length: runs(25, 500) }, (_, index) => firstSeed + index);
 // With seed 191, a large copy clogs the incoming link of a stopping process.
-const seeds = [...new Set([...range, 191])];
+// Seeds 37 and 40 purge the stream, which is a rare step.
+const seeds = [...new Set([...range, 37, 40, 191])];
 
 describe('gossip services under random faults, in simulated time', () => {
   const build = new Build(undefined, SMALL_BATCHES);
