@@ -34,7 +34,9 @@ async function findProblems(output: Output): Promise<string[]> {
 it(`every statement about ${runCount} runs of faulty nodes is true`, async () => {
   const problems: string[] = [];
   const verdicts = new Set<string>();
-  for (let seed = firstSeed; seed < firstSeed + runCount; seed++) {
+  const seeds = Array.from({ length: runCount }, (_, index) => firstSeed + index);
+  // With 520, only some nodes miss a value. With 559, a node only announces the values of others.
+  for (const seed of new Set([...seeds, 520, 559])) {
     const output = await perform(generateRun(seed));
     verdicts.add(output.summary.split(' ')[0]!);
     for (const problem of await findProblems(output)) problems.push(`seed ${seed}: ${problem}`);

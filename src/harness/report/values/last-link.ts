@@ -63,9 +63,9 @@ export function findLastLink(
   const { path, origin, lacking } = value;
   const list = allMessages ?? messages.list;
   const nodes = getTestNodeIds(run.options);
-  const relayed = list.filter(({ src, newValues }) =>
-    newValues?.some((index) => nodes[values!.list[index]!.node] !== src),
-  );
+  const listRelayed = ({ src, newValues = [] }: RecordedMessage) =>
+    newValues.map((index) => values!.list[index]!).filter(({ node }) => nodes[node] !== src);
+  const relayed = list.filter((message) => listRelayed(message).length > 0);
   const since = findSenders(value, relayed, run.options);
   const senders = [...since.keys()];
   const chances = list.filter(
@@ -86,7 +86,10 @@ export function findLastLink(
   return {
     source: link.src,
     target: link.dest,
-    isRelay: relayed.some(isOnLink),
+    // The messages of a value whose time is only a bound may just mention it.
+    isRelay: relayed.some(
+      (message) => isOnLink(message) && listRelayed(message).some(({ isBound }) => !isBound),
+    ),
     hops: findHops(path, link.src),
     attempt,
     fault: fault?.to === NEVER ? undefined : fault,

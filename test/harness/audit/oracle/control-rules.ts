@@ -74,7 +74,7 @@ export function createControlRules(rerun: (options: object) => Promise<Transcrip
   return [
     rule('In that run: TEXT', async (context, text) => {
       const control = { ...context, facts: await runWithout(context, 'any fault'), line: text };
-      const rules = [SHARED_RULES, LOSS_RULES, ORIGIN_RULES, PATH_RULES].flat();
+      const rules = [SHARED_RULES, LOSS_RULES, ORIGIN_RULES, PATH_RULES, SET_RULES].flat();
       for (let rest = text; rest !== '';) {
         const found = rules.find(({ pattern }) => pattern.test(rest));
         const [sentence = '', ...parts] = found?.pattern.exec(rest) ?? [];

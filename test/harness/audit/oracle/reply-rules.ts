@@ -32,7 +32,7 @@ export const REPLY_RULES: Rule[] = [
     ({ facts }, node, since, from, to, next, sender, request, client) => {
       const [start, end] = [Number(since ?? from), Number(to ?? Infinity)];
       const arrived = facts.messages.filter(
-        ({ dest, arrivals: [at] }) => dest === node && at! >= start - 0.05,
+        ({ dest, arrivals }) => dest === node && arrivals.some((at) => at >= start - 0.05),
       );
       const isAmong = (messages: Message[], text: string, src: string) =>
         text === undefined || messages.some((item) => item.src === src && quotes(text, item));
