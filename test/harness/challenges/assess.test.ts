@@ -41,6 +41,15 @@ describe('assessChallenge', () => {
     ]);
   });
 
+  it('states no latency if a value is missing on some nodes', () => {
+    const findings = [{ type: 'hidden', maelstrom: true, strict: false, problem: 'Some lack 3.' }];
+    const results = { ...(createResults(1, 1, 1) as object), findings } as never;
+    expect(assessChallenge(efficient, [{ verdict: valid, results }]).missed).toEqual([
+      'median latency: not measured (target: below 400 ms)',
+      'maximum latency: not measured (target: below 600 ms)',
+    ]);
+  });
+
   it('warns about a finding that passes in Maelstrom but fails with --strict', () => {
     const findings = [{ type: 'hidden', maelstrom: true, strict: false, problem: 'Some lack 3.' }];
     const results = { ...(createResults(1, 1, 1) as object), findings } as never;
