@@ -63,4 +63,26 @@ describeOnPostgres('a database that is slower than the first timeout of a client
     },
     120_000,
   );
+
+  test("returns the owner's rejection through a standby, although it takes over two seconds", async () => {
+    const notes = createMachine({
+      id: 'notes',
+      context: { text: '' },
+      on: { write: { actions: assign(({ event }: any) => ({ text: event.text })) } },
+    } as never);
+    const proxy = await TcpProxy.start(postgres.server.port);
+    postgres.onCleanup(() => proxy.stop());
+    const options = { postgres: postgres.server.getUrl(undefined, proxy.port), timeoutMs: 10_000 };
+    await (await postgres.start(notes, options)).start('note');
+    const standby = await postgres.start(notes, options);
+    await postgres.query(`
+      CREATE FUNCTION @.reject() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        PERFORM pg_sleep(1.6);
+        RAISE check_violation USING MESSAGE = 'impolite';
+      END $$;
+      CREATE TRIGGER reject BEFORE UPDATE ON @.actors FOR EACH ROW EXECUTE FUNCTION @.reject()`);
+    proxy.delayMs = DELAY_MS;
+    await expect(standby.send('note', { type: 'write', text: 'rude' })).rejects.toThrow('impolite');
+    proxy.delayMs = 0;
+  }, 120_000);
 });

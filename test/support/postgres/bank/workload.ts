@@ -8,6 +8,7 @@ import { Watcher } from './watcher.ts';
 
 const ACCOUNTS = ['ann', 'bob', 'cy', 'di'];
 const PAUSE_MS = 100;
+const MAX_PAUSE_MS = 5000;
 
 /** Every other error status guarantees that the request had no effect. 0 stands for no response. */
 export const UNKNOWN_STATUSES = [0, 500, 504];
@@ -78,7 +79,14 @@ export class Workload {
 
   resume(): void {
     const repeat = async (step: () => Promise<void>) => {
-      for (; this.#isLoading && !this.#isAbandoned; await delay(PAUSE_MS)) await step();
+      for (let previousMs = 0; this.#isLoading && !this.#isAbandoned;) {
+        const startedAt = performance.now();
+        await step();
+        const stepMs = performance.now() - startedAt;
+        // Two slow steps in a row suggest a busy host, on which transfers could outpace their deliveries.
+        await delay(Math.min(Math.max(PAUSE_MS, 2 * Math.min(previousMs, stepMs)), MAX_PAUSE_MS));
+        previousMs = stepMs;
+      }
     };
     this.#isLoading = true;
     this.#clients = [
