@@ -29,7 +29,7 @@ const sortEntries = (reference: ReadonlyMap<Key, number>) =>
   });
 
 /** Applies the changes to `VersionedMap` instances and to reference copies that use `Map`. */
-function applyChanges(changeList: readonly Change[]) {
+function applyChanges(changeList: readonly Change[], onCreated = (_map: any) => {}) {
   const maps = [VersionedMap.of<Key, number>()];
   const references = [new Map<Key, number>()];
   for (const { of, from, count, step, value } of changeList) {
@@ -41,6 +41,7 @@ function applyChanges(changeList: readonly Change[]) {
       if (value === null) reference.delete(key);
       else reference.set(key, value);
     }
+    onCreated(map);
     maps.push(map);
     references.push(reference);
   }
@@ -62,6 +63,21 @@ describe('VersionedMap', () => {
           const isMissed = ([key, value]: [Key, number]) =>
             twins[older]!.get(key) !== value && visited.get(key) !== value;
           expect([...twins[index]!].filter(isMissed)).toEqual([]);
+        }
+      }),
+    );
+  });
+
+  it('finds the lowest rank of every version, although they share cached ranks', () => {
+    const getRank = (value: number) => Math.floor(value / 2);
+    fc.assert(
+      fc.property(changes, (changeList) => {
+        const { maps, twins } = applyChanges(changeList, (map) => map.getLowestRank(getRank));
+        for (const [index, map] of maps.entries()) {
+          const values = sortEntries(twins[index]!).map(([, value]) => value);
+          const [first] = values.toSorted((a, b) => getRank(a) - getRank(b));
+          expect(map.findLowest(getRank)).toBe(first);
+          expect(map.getLowestRank(getRank)).toBe(Math.min(...values.map(getRank)));
         }
       }),
     );
