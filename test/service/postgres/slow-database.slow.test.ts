@@ -64,7 +64,8 @@ describeOnPostgres('a database that is slower than the first timeout of a client
     120_000,
   );
 
-  test("returns the owner's rejection through a standby, although it takes over two seconds", async () => {
+  /** Starts an owner and a standby, and then slows the database down. Returns the standby. */
+  async function startStandby(triggerSql: string) {
     const notes = createMachine({
       id: 'notes',
       context: { text: '' },
@@ -75,14 +76,36 @@ describeOnPostgres('a database that is slower than the first timeout of a client
     const options = { postgres: postgres.server.getUrl(undefined, proxy.port), timeoutMs: 10_000 };
     await (await postgres.start(notes, options)).start('note');
     const standby = await postgres.start(notes, options);
-    await postgres.query(`
+    await postgres.query(triggerSql);
+    proxy.delayMs = DELAY_MS;
+    postgres.onCleanup(() => (proxy.delayMs = 0));
+    return standby;
+  }
+
+  test("returns the owner's rejection through a standby, although it takes over two seconds", async () => {
+    const standby = await startStandby(`
       CREATE FUNCTION @.reject() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
         PERFORM pg_sleep(1.6);
         RAISE check_violation USING MESSAGE = 'impolite';
       END $$;
       CREATE TRIGGER reject BEFORE UPDATE ON @.actors FOR EACH ROW EXECUTE FUNCTION @.reject()`);
-    proxy.delayMs = DELAY_MS;
     await expect(standby.send('note', { type: 'write', text: 'rude' })).rejects.toThrow('impolite');
-    proxy.delayMs = 0;
+  }, 120_000);
+
+  test('repeats a forwarded HTTP request whose message was lost', async () => {
+    const standby = await startStandby(`
+      CREATE SEQUENCE @.attempts;
+      CREATE FUNCTION @.lose() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+        RETURN CASE WHEN nextval('@.attempts') > 1 THEN NEW END;
+      END $$;
+      CREATE TRIGGER lose BEFORE INSERT ON @.messages FOR EACH ROW
+        WHEN (NEW.body LIKE '%unlucky%passedOn%') EXECUTE FUNCTION @.lose()`);
+    await delay(2500); // The heartbeats measure the delay.
+    const body = JSON.stringify({ type: 'write', text: 'unlucky' });
+    const request = new Request('http://localhost/notes/note', { method: 'POST', body });
+    expect((await standby.fetch(request, () => true)).status).toBe(200);
+    expect(await postgres.query('SELECT last_value FROM @.attempts')).toEqual([
+      { last_value: '2' },
+    ]);
   }, 120_000);
 });
