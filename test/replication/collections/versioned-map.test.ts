@@ -75,9 +75,11 @@ describe('VersionedMap', () => {
         const { maps, twins } = applyChanges(changeList, (map) => map.getLowestRank(getRank));
         for (const [index, map] of maps.entries()) {
           const values = sortEntries(twins[index]!).map(([, value]) => value);
-          const [first] = values.toSorted((a, b) => getRank(a) - getRank(b));
-          expect(map.findLowest(getRank)).toBe(first);
-          expect(map.getLowestRank(getRank)).toBe(Math.min(...values.map(getRank)));
+          const lowest = Math.min(...values.map(getRank));
+          expect(map.getLowestRank(getRank)).toBe(lowest);
+          const visited: number[] = [];
+          map.visitLowest(getRank, (value) => visited.push(value) < 50);
+          expect(visited).toEqual(values.filter((value) => getRank(value) === lowest).slice(0, 50));
         }
       }),
     );
