@@ -1,10 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from '../../support/fast-check.ts';
 import type { MicroOperations } from '../../../src/replication/gossip/crdts/micro-operations.ts';
-import {
-  Registers,
-  type TransactionWrites,
-} from '../../../src/replication/gossip/crdts/registers.ts';
+import type { TransactionWrites } from '../../../src/replication/gossip/crdts/map-entries.ts';
+import { Registers } from '../../../src/replication/gossip/crdts/registers.ts';
 import node from '../../../machines/txn-rw-register/txn-rw-register.ts';
 import type { Json } from '../../../src/node/wire/message.ts';
 import { describeClientSpecification } from '../../support/client-specification.ts';

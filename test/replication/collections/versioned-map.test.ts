@@ -117,8 +117,9 @@ describe('VersionedMap', () => {
           (key) => twins[before]!.get(key) !== (twins[after]!.get(key) ?? -1),
         );
         const set = changed.filter((key) => twins[after]!.has(key));
-        const updated = maps[before]!.update(
+        const updated = maps[before]!.deleteAll(
           changed.filter((key, index) => !twins[after]!.has(key) || index % 2 === 0),
+        ).setAll(
           set,
           set.map((key) => twins[after]!.get(key)!),
         );
@@ -129,6 +130,34 @@ describe('VersionedMap', () => {
             twins[after]!.size,
           ]),
         );
+      }),
+    );
+  });
+
+  it('sets many entries at once in a tree of any height', () => {
+    const run = fc.record({
+      first: fc.nat(3000),
+      count: fc.oneof(fc.nat(40), fc.nat(3000)),
+      step: fc.integer({ min: -3, max: 40 }),
+    });
+    fc.assert(
+      fc.property(fc.array(run, { maxLength: 5 }), (runs) => {
+        let map = VersionedMap.of<number, string>();
+        const reference = new Map<number, string>();
+        for (const [round, { first, count, step }] of runs.entries()) {
+          const keys = Array.from({ length: count }, (_, index) => first + index * step);
+          const values = keys.map((_, index) => `${round} ${index}`);
+          const [before, entriesBefore] = [map, JSON.stringify(map)];
+          map = map.setAll(keys, values);
+          keys.forEach((key, index) => reference.set(key, values[index]!));
+          const expected = [...reference].toSorted(([a], [b]) => a - b);
+          expect(JSON.stringify([map, map.size])).toBe(JSON.stringify([expected, reference.size]));
+          expect(expected.filter(([key, value]) => map.get(key) !== value)).toEqual([]);
+          expect([...map.changedSince(before).keys()].join()).toBe(
+            [...new Set(keys)].toSorted((a, b) => a - b).join(),
+          );
+          expect(JSON.stringify(before)).toBe(entriesBefore);
+        }
       }),
     );
   });

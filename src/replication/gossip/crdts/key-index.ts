@@ -49,11 +49,7 @@ export class KeyIndex<R> {
     }
     const added = listed.filter((key) => !deleted.has(key) && !this.#keys.has(key));
     if (deleted.size + added.length === 0) return this;
-    const keys = this.#keys.update(
-      [...deleted],
-      added,
-      added.map(() => true),
-    );
+    const keys = this.#keys.deleteAll([...deleted]).setAll(added, Array(added.length).fill(true));
     return new KeyIndex(this.layout, keys);
   }
 

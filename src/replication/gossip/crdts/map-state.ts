@@ -1,5 +1,5 @@
 import { fromBlocks, type Register } from './register-blocks.ts';
-import { type MapEntry, toRegisters } from './registers.ts';
+import { type MapEntry, toRegisters } from './map-entries.ts';
 import { ORIGIN_PATTERN, type ReplicatedLog, type VersionVector } from './replicated-log.ts';
 import { type MapLog, usesClock } from './replicated-values.ts';
 import { type StoredWeights, toStoredWeights } from './weights.ts';

@@ -61,11 +61,16 @@ export function fromBlocks(blocks: readonly unknown[]): Register[] | undefined {
     if (!columns.every(Array.isArray) || values.length !== keys.length) return undefined;
     const isDeleted = new Set(deleted);
     for (let index = 0; index < keys.length; index++) {
-      const [key, time, origin] = [keys[index]!, times[index]!, origins[by[index]!]];
-      const [value, weight] = [isDeleted.has(index) ? undefined : values[index], weights[index]!];
-      if (typeof key !== 'string' || typeof origin !== 'string') return undefined;
-      if (!Number.isFinite(time) || !Number.isFinite(weight)) return undefined;
-      registers.push({ key, value, time, by: origin, weight });
+      const register = {
+        key: keys[index]!,
+        value: isDeleted.has(index) ? undefined : values[index],
+        time: times[index]!,
+        by: origins[by[index]!]!,
+        weight: weights[index]!,
+      };
+      if (typeof register.key !== 'string' || typeof register.by !== 'string') return undefined;
+      if (!Number.isFinite(register.time) || !Number.isFinite(register.weight)) return undefined;
+      registers.push(register);
     }
   }
   return registers;

@@ -1,4 +1,4 @@
-import { type MapEntry, TICKS_PER_MS } from '../crdts/registers.ts';
+import { type MapEntry, TICKS_PER_MS } from '../crdts/map-entries.ts';
 import { usesClock } from '../crdts/replicated-values.ts';
 import type { Incoming } from '../protocol/messages.ts';
 import type { Enqueue, GossipContext } from './context.ts';

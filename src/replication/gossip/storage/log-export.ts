@@ -1,7 +1,8 @@
 import { CounterLog } from '../crdts/counter-log.ts';
+import { getOldestMs } from '../crdts/map-entries.ts';
 import { hasDroppedEntries } from '../crdts/map-state.ts';
 import { toBlocks } from '../crdts/register-blocks.ts';
-import { getOldestMs, Registers } from '../crdts/registers.ts';
+import { Registers } from '../crdts/registers.ts';
 import type { EntryRange, ReplicatedLog } from '../crdts/replicated-log.ts';
 import { dropsHistory, type MapLog, type ReplicatedValue } from '../crdts/replicated-values.ts';
 import { type StoredWeights, toStoredWeights } from '../crdts/weights.ts';
