@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseCodeBlocks } from '../support/markdown.ts';
-import { PREVIOUS_COMMIT } from '../support/previous-commit.ts';
+
+/** Every page has passed as it is in this commit. Advance it after a run at full size. */
+const VERIFIED_COMMIT = '779df7067';
 
 /**
  * Returns a test for whether the code blocks of a page in a working tree differ from those in a
@@ -17,5 +19,5 @@ export function compareWithCommit(cwd: string, commit: string): (page: string) =
   };
 }
 
-/** Returns whether a page's commands, code, or output have changed since the last release. */
-export const hasChanged = compareWithCommit(join(import.meta.dirname, '../..'), PREVIOUS_COMMIT);
+/** Returns whether a page's commands, code, or output have changed since `VERIFIED_COMMIT`. */
+export const hasChanged = compareWithCommit(join(import.meta.dirname, '../..'), VERIFIED_COMMIT);
