@@ -87,7 +87,7 @@ function findUnsharedLeaves<K, V>(
   return [oldNodes.toReversed(), newNodes.toReversed()];
 }
 
-/** Replaces each node of the given height with its children. Nodes of a lower height are kept. */
+/** Replaces each node of the given height with its children. Lower nodes stay as they are. */
 function expandLevel<K, V>(nodes: Nodes<K, V>, height: number): Nodes<K, V> {
   const expanded: Nodes<K, V> = [];
   for (const node of nodes) {

@@ -134,7 +134,7 @@ describe('VersionedMap', () => {
     );
   });
 
-  it('sets many entries at once in a tree of any height', () => {
+  it('sets many entries with one call in a tree of any height', () => {
     const run = fc.record({
       first: fc.nat(3000),
       count: fc.oneof(fc.nat(40), fc.nat(3000)),
