@@ -212,17 +212,23 @@ it('a listing reads nothing of the deleted keys under its prefix', async () => {
   expect(lookups).toBeLessThan(10);
 });
 
-it('a batch of shares and copies reads the count of their key once', () => {
+it.each([
+  { deletions: 0, reads: 0, listed: [['key', 1000]] },
+  { deletions: 100, reads: 1, listed: [['key', 800]] },
+  { deletions: 500, reads: 1, listed: [] },
+])('a batch of 500 shares with $deletions deletions reads their count $reads times', (row) => {
   const shares = Array.from({ length: 500 }, (_, index) => ({
     time: 1,
     by: `n${index}:1`,
     writes: [
       [['key', `n${index}:1/0`], 2],
-      [{ seen: ['key', `n${index}:1`] }, [[`n${index}:1/0`, 2, 0]]],
+      [{ seen: ['key', `n${index}:1`] }, [[`n${index}:1/0`, 2, index < row.deletions ? 2 : 0]]],
     ],
   }));
   const get = jest.fn(counterLayout.get);
   const registers = Registers.withClock(undefined, { ...counterLayout, get }).appendAll(shares);
-  expect(get).toHaveBeenCalledTimes(1);
-  expect(registers.index!.list(registers, '')).toEqual([['key', 1000]]);
+  expect(get).toHaveBeenCalledTimes(row.reads);
+  expect(registers.index!.list(registers, '')).toEqual(row.listed);
+  // The listing doesn't read a deleted key.
+  expect(get).toHaveBeenCalledTimes(row.reads + row.listed.length);
 });
