@@ -1,11 +1,12 @@
-// `npm run bench -- stream-load` measures a start that loads its keys from JetStream, after the only
-// process has written them in different ways and has been killed. Arguments select patterns.
+// `npm run bench -- stream-load` measures a start that loads its keys from JetStream, after processes
+// have written them in different ways and have been killed. Arguments select patterns.
 // Requires nats-server.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { sharedCounters, sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import { median, printTable } from '../support/compare.mjs';
@@ -16,6 +17,9 @@ const KEY_COUNT = Number(process.env.BENCH_KEYS ?? 100_000);
 const VALUE = 'x'.repeat(100);
 const ttlMs = 3_600_000;
 
+/** Processes that have peers store their last writes in the background. */
+const STORE_MS = 3000;
+
 const services = {
   map: () => sharedMap(),
   'expiring map': () => sharedMap({ ttlMs }),
@@ -23,18 +27,19 @@ const services = {
   'expiring counters': () => sharedCounters({ ttlMs }),
 };
 
-/** Each pattern has a number of writes for each key, and how many writes run at a time. */
+/** The writes for each key, how many of them a process runs at a time, and the number of processes. */
 const patterns = {
-  'one at a time': [1, 1],
-  'in bursts': [1, 5000],
-  'then 20% again': [1.2, 100],
-  'three times': [3, 5000],
+  'one at a time': [1, 1, 1],
+  'in bursts': [1, 5000, 1],
+  'then 20% again': [1.2, 100, 1],
+  'three times': [3, 5000, 1],
+  'by three processes': [2, 100, 3],
 };
 
 /** Keys arrive in no order. */
 const getKey = (index) => `user/${(index * 7919) % KEY_COUNT}`;
 
-async function runProcess({ service, pattern, ...options }) {
+async function runProcess({ service, pattern, rank, ...options }) {
   const client = await serve(services[service](), {
     cluster: 'bench',
     ...options,
@@ -46,18 +51,23 @@ async function runProcess({ service, pattern, ...options }) {
     return { cpuMs: (user + system) / 1000, keyCount: (await client.entries()).length };
   }
   const write = (index) => client.set?.(getKey(index), VALUE) ?? client.add(getKey(index));
-  const [writesPerKey, width] = patterns[pattern];
-  for (let first = 0; first < writesPerKey * KEY_COUNT; first += width)
+  const [writesPerKey, width, processCount] = patterns[pattern];
+  for (let first = rank * width; first < writesPerKey * KEY_COUNT; first += processCount * width)
     await Promise.all(Array.from({ length: width }, (_, index) => write(first + index)));
   return {};
 }
 
-/** Runs a process until it reports its result, and kills it. */
-async function run(options) {
-  const child = fork(import.meta.filename, [JSON.stringify(options)]);
-  let result;
-  child.on('message', (message) => ((result = message), child.kill('SIGKILL')));
-  await once(child, 'exit');
+/** Runs processes until each has reported its result, and kills them. Returns the first one's result. */
+async function run(options, count = 1) {
+  const children = Array.from({ length: count }, (_, rank) =>
+    fork(import.meta.filename, [JSON.stringify({ ...options, rank })]),
+  );
+  const exits = children.map((child) => once(child, 'exit'));
+  const results = Promise.all(children.map((child) => once(child, 'message')));
+  const [[result]] = await Promise.race([results, ...exits.map((exit) => exit.then(() => [[]]))]);
+  if (count > 1) await delay(STORE_MS);
+  for (const child of children) child.kill('SIGKILL');
+  await Promise.all(exits);
   if (!result) throw new Error('A process exited without a result');
   return result;
 }
@@ -67,7 +77,7 @@ async function measure(service, pattern) {
   const folder = mkdtempSync(join(tmpdir(), 'stream-load-'));
   const { child, url: nats } = await startNats(folder);
   try {
-    await run({ nats, service, pattern });
+    await run({ nats, service, pattern }, patterns[pattern][2]);
     const [loads, ratios] = [[], []];
     for (let round = 0; round < ROUNDS; round++) {
       const { cpuMs, keyCount } = await run({ nats, service });
