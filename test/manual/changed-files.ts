@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseCodeBlocks } from '../support/markdown.ts';
 
 /** Every page has passed as it is in this commit. Advance it after a run at full size. */
-const VERIFIED_COMMIT = '779df7067';
+const VERIFIED_COMMIT = '9ee0906a0';
 
 /**
  * Returns a test for whether the code blocks of a page in a working tree differ from those in a
