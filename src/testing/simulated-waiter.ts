@@ -4,11 +4,7 @@ import { advanceUntil } from '../harness/runner/advance-until.ts';
 import { getOrAdd } from '../harness/utils/get-or-add.ts';
 import { RpcError } from '../node/api/rpc-error.ts';
 import type { Body } from '../node/wire/message.ts';
-import {
-  type ActorDetails,
-  LONG_POLL_MS,
-  type WatchResponse,
-} from '../service/actors/api/follow-actor.ts';
+import { type ActorDetails, LONG_POLL_MS, type WatchResponse } from '../actors/api/follow-actor.ts';
 
 /** How long to wait for an actor that has no timer and doesn't change. */
 const MAX_IDLE_MS = 30 * 24 * 3_600_000;

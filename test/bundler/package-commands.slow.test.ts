@@ -37,7 +37,7 @@ test.each([
   ['explore -w echo --bin echo.ts --runs 2 --jobs 2', []],
   ['verify -w echo --bin echo.ts', []],
   ['diagram order.ts --format json', []],
-  ['plan order.ts --backup', ['test/service/actors/stored/4.log']],
+  ['plan order.ts --backup', ['test/actors/stored/4.log']],
   ['explore -w ./lock.ts --runs 2 --jobs 2 --bin', ['test/harness/workloads/custom/lock-node.ts']],
 ])(
   'packages give the same results as in Node.js in %s',

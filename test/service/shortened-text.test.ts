@@ -9,7 +9,7 @@ import {
   emptyClientSessions,
   findCachedReply,
 } from '../../src/replication/raft/state/client-sessions.ts';
-import { ValueError } from '../../src/service/actors/values/properties.ts';
+import { ValueError } from '../../src/actors/values/properties.ts';
 
 /** Matches a shortened text that has only whole characters. */
 const WHOLE_CHARACTERS = /^(?=.*🙂)\P{Surrogate}{1,2400}$/su;

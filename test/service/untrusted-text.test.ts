@@ -5,8 +5,8 @@ import { createMachine, log, sendTo } from 'xstate';
 import { escapeLogMessage } from '../../src/node/runtime/log-text.ts';
 import { RpcError } from '../../src/node/api/rpc-error.ts';
 import { createLog } from '../../src/node/runtime/log.ts';
-import { PromiseMetrics } from '../../src/service/actors/host/environment/promise-metrics.ts';
-import { actorRef } from '../../src/service/actors/api/reference.ts';
+import { PromiseMetrics } from '../../src/actors/host/environment/promise-metrics.ts';
+import { actorRef } from '../../src/actors/api/reference.ts';
 import { sendEvents } from '../../src/service/http/event-stream.ts';
 import { formatPrometheusText } from '../../src/service/common/metric.ts';
 

@@ -7,7 +7,7 @@ import type { Body } from '../../node/wire/message.ts';
 import { type RespondToRequest, type SendNodeRequest, toHttpResponse } from './responses.ts';
 import { sendEvents } from './event-stream.ts';
 import { CLIENT_HEADER } from '../common/headers.ts';
-import { followActor } from '../actors/api/follow-actor.ts';
+import { followActor } from '../../actors/api/follow-actor.ts';
 
 /** Maps each HTTP method to a request type and to the request field that receives the HTTP body. */
 const REQUESTS_BY_METHOD = new Map([

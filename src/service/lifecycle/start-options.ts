@@ -1,6 +1,6 @@
 import type { HttpServerOptions } from '../../transport/http/listen.ts';
 import type { EndpointId } from '../../node/wire/message.ts';
-import type { PostgresPool } from '../postgres/connection/pool.ts';
+import type { PostgresPool } from '../../actors/postgres/connection/pool.ts';
 
 /** A fixed list of node IDs, or open membership. */
 export type Membership = EndpointId[] | 'auto';

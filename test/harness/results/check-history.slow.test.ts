@@ -11,8 +11,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from '@jest/globals';
-import actorStore from '../../../src/service/actors/store/actors.ts';
-import { actorsNode } from '../../../src/service/actors/actors-node.ts';
+import actorStore from '../../../src/actors/store/actors.ts';
+import { actorsNode } from '../../../src/actors/actors-node.ts';
 import { simulate } from '../../../src/testing.ts';
 import { stringifyExact } from '../../../src/node/wire/json/exact-json.ts';
 import { builtInWorkloads } from '../../../src/harness/workloads/built-in.ts';

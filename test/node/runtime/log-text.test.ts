@@ -7,7 +7,7 @@ import {
   parseStderrWarning,
 } from '../../../src/node/runtime/stderr-format.ts';
 import { createActionLogger } from '../../../src/node/runtime/log-text.ts';
-import { maskLogged } from '../../../src/service/actors/masking/mask-logged.ts';
+import { maskLogged } from '../../../src/actors/masking/mask-logged.ts';
 import fc from '../../support/fast-check.ts';
 
 function print(...values: unknown[]): string {

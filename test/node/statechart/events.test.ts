@@ -4,7 +4,7 @@ import { defineProtocol, message, request } from 'maelstate';
 import { startActors } from 'maelstate/testing';
 import { getAwaitedSender } from '../../../src/harness/stepper/deadlock.ts';
 import { machineDefinesEvent } from '../../../src/node/statechart/events.ts';
-import { buildSampleRequests } from '../../../src/service/actors/queries/describe-machine.ts';
+import { buildSampleRequests } from '../../../src/actors/queries/describe-machine.ts';
 
 const types = ['a', 'ab', 'a.b', 'a.bc', 'a.b.c', 'b.a', 'a.', 'a*'];
 const descriptors = ['*', ...types, ...types.map((type) => `${type}.*`)];

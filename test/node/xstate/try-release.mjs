@@ -8,7 +8,7 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const [release = '5', ...jestArgs] = process.argv.slice(2);
 const tests = [
   'test/node',
-  'test/service/actors',
+  'test/actors',
   'test/harness/model-checker',
   'test/harness/player',
   'test/harness/scenario',

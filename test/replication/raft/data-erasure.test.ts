@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import keeper from '../../../src/service/actors/store/actors.ts';
+import keeper from '../../../src/actors/store/actors.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
 import { RaftScenario } from '../../support/raft/raft-scenario.ts';
 

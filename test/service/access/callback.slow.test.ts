@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from '@jest/globals';
 import { type Authorize, type AuthorizeRequest, serve } from 'maelstate/service';
 import locks from '../../../machines/locks/locks.ts';
-import { pack } from '../../../src/service/actors/values/serialization.ts';
+import { pack } from '../../../src/actors/values/serialization.ts';
 import { createCaller, type HttpCall, ledger, order, post } from './shop.ts';
 import { allowTestRequests } from '../../support/actors/allow-test-requests.ts';
 

@@ -1,5 +1,5 @@
-import { actorProtocol } from '../../../src/service/actors/requests/actor-requests.ts';
-import { pack } from '../../../src/service/actors/values/serialization.ts';
+import { actorProtocol } from '../../../src/actors/requests/actor-requests.ts';
+import { pack } from '../../../src/actors/values/serialization.ts';
 import fc from '../../support/fast-check.ts';
 import { CLIENT_HEADERS, type HttpCall } from './shop.ts';
 

@@ -6,10 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@j
 import { serve, type ServeOptions } from 'maelstate/service';
 import { createMachine, fromPromise } from 'xstate';
 import { eventually } from '../../support/wait-until.ts';
-import {
-  createProcessId,
-  thisProcess,
-} from '../../../src/service/actors/host/crash-loops/this-process.ts';
+import { createProcessId, thisProcess } from '../../../src/actors/host/crash-loops/this-process.ts';
 import { notes, sender } from '../../support/actors/note-machines.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';

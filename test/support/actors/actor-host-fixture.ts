@@ -1,34 +1,31 @@
 import { type AnyStateMachine, SimulatedClock } from 'xstate';
-import actorStore from '../../../src/service/actors/store/actors.ts';
-import { ActorHost } from '../../../src/service/actors/host/actor-host.ts';
-import { listVersionsToRegister } from '../../../src/service/actors/migration/versions/marker-version.ts';
+import actorStore from '../../../src/actors/store/actors.ts';
+import { ActorHost } from '../../../src/actors/host/actor-host.ts';
+import { listVersionsToRegister } from '../../../src/actors/migration/versions/marker-version.ts';
 import {
   isCurrentMachineVersion,
   serializeMachineVersion,
-} from '../../../src/service/actors/migration/versions/versions.ts';
+} from '../../../src/actors/migration/versions/versions.ts';
 import type {
   ActorSource,
   SharedLimits,
-} from '../../../src/service/actors/host/environment/host-environment.ts';
-import type { PromiseMetrics } from '../../../src/service/actors/host/environment/promise-metrics.ts';
+} from '../../../src/actors/host/environment/host-environment.ts';
+import type { PromiseMetrics } from '../../../src/actors/host/environment/promise-metrics.ts';
 import type {
   DeliveryUpdates,
   ReplicatedActorsState,
   PersistedChange,
-} from '../../../src/service/actors/state/stored-state.ts';
-import type { IdempotencyRecord } from '../../../src/service/actors/requests/idempotency.ts';
-import {
-  toActorDetails,
-  toStoredActorView,
-} from '../../../src/service/actors/queries/actor-view.ts';
-import type { ActorDetails, ActorView } from '../../../src/service/actors/api/follow-actor.ts';
+} from '../../../src/actors/state/stored-state.ts';
+import type { IdempotencyRecord } from '../../../src/actors/requests/idempotency.ts';
+import { toActorDetails, toStoredActorView } from '../../../src/actors/queries/actor-view.ts';
+import type { ActorDetails, ActorView } from '../../../src/actors/api/follow-actor.ts';
 import {
   deserializeActorState,
   type PersistedActor,
-} from '../../../src/service/actors/state/persisted-actor.ts';
-import type { PersistedActorSnapshot } from '../../../src/service/actors/state/system-actor.ts';
+} from '../../../src/actors/state/persisted-actor.ts';
+import type { PersistedActorSnapshot } from '../../../src/actors/state/system-actor.ts';
 import type { Json } from '../../../src/node/wire/json/json-value.ts';
-import type { MachineModule } from '../../../src/service/actors/api/machine-module.ts';
+import type { MachineModule } from '../../../src/actors/api/machine-module.ts';
 
 /** Waits until all pending promise callbacks have run. */
 export const flushPromises = () => new Promise((resolve) => setImmediate(resolve));

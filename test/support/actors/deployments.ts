@@ -1,6 +1,6 @@
 import { type AnyStateMachine, createMachine } from 'xstate';
-import type { MachineModule } from '../../../src/service/actors/api/machine-module.ts';
-import { planMigration } from '../../../src/service/actors/migration/plan-migration.ts';
+import type { MachineModule } from '../../../src/actors/api/machine-module.ts';
+import { planMigration } from '../../../src/actors/migration/plan-migration.ts';
 import { ActorHostFixture } from './actor-host-fixture.ts';
 
 /** Creates a machine without type checks, so that a test can compute its names. */

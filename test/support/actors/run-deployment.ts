@@ -1,4 +1,4 @@
-import type { Renamed } from '../../../src/service/actors/api/machine-module.ts';
+import type { Renamed } from '../../../src/actors/api/machine-module.ts';
 import { ActorHostFixture } from './actor-host-fixture.ts';
 import { createVersion, type Deployment, listNames, type Version } from './random-edits.ts';
 

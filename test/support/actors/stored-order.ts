@@ -17,7 +17,7 @@ const clerk = createMachine({
 });
 
 /**
- * An order that uses every kind of persisted data. The logs in `test/service/actors/stored/` depend
+ * An order that uses every kind of persisted data. The logs in `test/actors/stored/` depend
  * on its names.
  */
 export default setup({

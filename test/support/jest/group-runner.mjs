@@ -9,11 +9,11 @@ const sharedSandbox = {
 /** The test files that replace a module or a global. */
 const ISOLATED_FILES = new Set([
   'test/node/runtime/event-loop-stalls.test.ts',
-  'test/service/actors/host/effect-runner.test.ts',
+  'test/actors/host/effect-runner.test.ts',
 ]);
 
 /** Each of these directories is a group. All other files form one more group. */
-const LARGE_DIRECTORIES = ['test/harness/', 'test/node/', 'test/service/'];
+const LARGE_DIRECTORIES = ['test/actors/', 'test/harness/', 'test/node/', 'test/service/'];
 
 /** The slow files in each of these directories are a group. Other slow files run alone. */
 const IN_PROCESS_DIRECTORIES = [
@@ -25,8 +25,8 @@ const IN_PROCESS_DIRECTORIES = [
   'test/harness/runner/monitors/',
   'test/replication/gossip/',
   'test/replication/raft/',
-  'test/service/actors/host/',
-  'test/service/actors/migration/',
+  'test/actors/host/',
+  'test/actors/migration/',
 ];
 
 /** Returns the name of a test file's group, which is its own path if it runs alone. */

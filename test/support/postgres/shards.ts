@@ -1,6 +1,6 @@
 import { expect } from '@jest/globals';
 import { eventually } from '../wait-until.ts';
-import { getShardIndex } from '../../../src/service/postgres/tables/layout.ts';
+import { getShardIndex } from '../../../src/actors/postgres/tables/layout.ts';
 import { call } from './call.ts';
 
 export const getStatus = async (service: any) => (await call(service, 'GET', '/status')).body;

@@ -2,7 +2,7 @@
 import crypto from 'node:crypto';
 import { startActors } from 'maelstate/testing';
 import { createMachine } from 'xstate';
-import { runDeterministically } from '../../../../src/service/actors/system/deterministic.ts';
+import { runDeterministically } from '../../../../src/actors/system/deterministic.ts';
 
 const startTime = Number(process.argv[2]);
 const { Now } = globalThis.Temporal;
