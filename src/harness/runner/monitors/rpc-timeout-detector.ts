@@ -7,6 +7,7 @@ import { Suspicion, addExplanation } from '../../checkers/finding.ts';
 import { describeRpcWait, type RpcWait } from './describe-wait.ts';
 import type { TrackedRpc } from './node-traffic.ts';
 import type { PendingRequestTracker } from './pending-request-tracker.ts';
+import { findAwaitedRpc, isQueued } from './pending-waits.ts';
 import { MIN_RPC_TIMEOUT_NS, RetryDetector } from './retry-detector.ts';
 
 /**
@@ -56,7 +57,7 @@ export class RpcTimeoutDetector {
     if (isService(dest)) return;
     const stats = getOrAdd(this.#statsByType, body.type, () => new RpcStats());
     stats.asked++;
-    if (this.#requests.isHandled(body.type)) return;
+    if (this.#requests.repliedTypes.has(body.type)) return;
     if (this.#hadFault(src, requestedAt - MIN_RPC_TIMEOUT_NS)) return;
     stats.example ??= { node: src, awaitedRpc: rpc, blockedOn: undefined };
     getOrAdd(stats.retries, src, () => new RetryDetector()).add(rpc);
@@ -65,17 +66,33 @@ export class RpcTimeoutDetector {
   /** Records that a node replied at `now` to a request that it received at `since`. */
   recordReply(node: EndpointId, since: Nanoseconds, now: Nanoseconds): void {
     if (now - since < MIN_RPC_TIMEOUT_NS) return;
-    const rpc = this.#requests.findUnansweredRpc(node, since, now - MIN_RPC_TIMEOUT_NS);
+    const rpc = this.#findUnansweredRpc(node, since, now - MIN_RPC_TIMEOUT_NS);
     const stats = this.#statsByType.get(rpc?.message.body.type);
     if (!rpc || !stats || this.#hadFault(node, since)) return;
     // The node's own backlog explains its late reply, unless nobody answers such requests.
-    const isHandled = this.#requests.isHandled(rpc.message.body.type);
-    if (isHandled && this.#requests.wasLastReplyQueued(node)) return;
+    const isHandled = this.#requests.repliedTypes.has(rpc.message.body.type);
+    if (isHandled && this.#requests.trafficByNode.get(node)?.wasLastQueued) return;
     stats.timedOut.add(rpc);
     if (stats.example?.blockedOn !== undefined) return;
-    const blockedOn = this.#requests.findAwaitedRpc(rpc.message.dest, now);
-    const isQueued = this.#requests.isQueued(rpc, now);
-    stats.example = { node, awaitedRpc: { ...rpc }, blockedOn, isQueued };
+    const blockedOn = findAwaitedRpc(this.#requests, rpc.message.dest, now);
+    stats.example = {
+      node,
+      awaitedRpc: { ...rpc },
+      blockedOn,
+      isQueued: isQueued(this.#requests, rpc, now),
+    };
+  }
+
+  /** Returns the first unanswered request to another node that was sent since `from` and had arrived by `to`. */
+  #findUnansweredRpc(node: EndpointId, from: Nanoseconds, to: Nanoseconds): TrackedRpc | undefined {
+    const { trafficByNode } = this.#requests;
+    return [...(trafficByNode.get(node)?.pendingRpcs.values() ?? [])].find(
+      ({ message: { dest }, requestedAt, arrivedAt = Infinity, replySentAt }) =>
+        requestedAt >= from &&
+        arrivedAt <= to &&
+        replySentAt === undefined &&
+        trafficByNode.has(dest),
+    );
   }
 
   get findings(): Suspicion[] {
@@ -88,7 +105,7 @@ export class RpcTimeoutDetector {
     type: unknown,
     { asked, timedOut, retries, example }: RpcStats,
   ): Suspicion | undefined {
-    const isIgnored = !this.#requests.isHandled(type);
+    const isIgnored = !this.#requests.repliedTypes.has(type);
     const timeoutCount = timedOut.size;
     const isFrequent =
       timeoutCount >= MIN_TIMEOUT_COUNT && timeoutCount >= MIN_TIMEOUT_FRACTION * asked;

@@ -8,6 +8,7 @@ import {
 import {
   type Journal,
   type NetworkMessage,
+  hasMsgId,
   hasReplyField,
   isReply,
 } from '../../cluster/network/network.ts';
@@ -16,10 +17,14 @@ import type { HistoryEvent } from '../../history/history.ts';
 import { RpcTimeoutDetector } from './rpc-timeout-detector.ts';
 import { type ArrivedRequest, getRequestKey, type TrackedRpc } from './node-traffic.ts';
 import { PendingRequestTracker } from './pending-request-tracker.ts';
+import { findAwaitedRpc, findSilenceStart, findWaitCycle, isQueued } from './pending-waits.ts';
 import {
   describeMisdirectedReply,
-  describeWaitCycle,
   describeWrongRecipient,
+  findMisdirectedRequest,
+} from './misdirected-replies.ts';
+import {
+  describeWaitCycle,
   type InvalidReply,
   type ReplyStats,
   type Silence,
@@ -129,7 +134,7 @@ export class UnresponsiveNodeDetector implements Journal {
 
   /** A node's own requests can match a client's by chance, so a later reply to the client clears it. */
   #checkRecipient(message: NetworkMessage, at: Nanoseconds): void {
-    const request = this.#requests.findMisdirectedRequest(message);
+    const request = findMisdirectedRequest(this.#requests, message);
     if (request) {
       const { src: client, dest: node, body } = request;
       const text = describeWrongRecipient(node, message, client);
@@ -176,9 +181,10 @@ export class UnresponsiveNodeDetector implements Journal {
 
   #recordTimeout(stats: ReplyStats, timeout: ClientTimeout): void {
     const { node, type, invokedAt } = timeout;
-    const unanswered = this.#requests
-      .getUnansweredRequests(node, invokedAt)
-      .filter(({ message }) => message.body.type === type);
+    const pending = this.#requests.trafficByNode.get(node)?.pendingClientRequests.values() ?? [];
+    const unanswered = [...pending].filter(
+      ({ message, arrivedAt }) => arrivedAt >= invokedAt && message.body.type === type,
+    );
     // The request never arrived, or the node has restarted since.
     if (unanswered.length === 0) return;
     const request = unanswered.find(
@@ -208,7 +214,7 @@ export class UnresponsiveNodeDetector implements Journal {
     // If the node replied to this request type before, an injected fault may explain the timeout.
     if (replied && stall.isExplainedByFault) return;
     stall.timeoutCount++;
-    stall.hasBacklog ??= this.#requests.isQueued(unanswered[0]!, timedOutAt);
+    stall.hasBacklog ??= isQueued(this.#requests, unanswered[0]!, timedOutAt);
     stall.downstreamRpc ??= unanswered[0]?.downstreamRpc;
     const call = unanswered
       .map(({ lastServiceCall }) => lastServiceCall)
@@ -219,15 +225,15 @@ export class UnresponsiveNodeDetector implements Journal {
 
   #createStall(node: EndpointId, since: Nanoseconds): Stall {
     const { clock, getFaultImpact } = this.#options;
-    const awaitedRpc = this.#requests.findAwaitedRpc(node, clock.now());
+    const awaitedRpc = findAwaitedRpc(this.#requests, node, clock.now());
     const blockedOn =
-      awaitedRpc && this.#requests.findAwaitedRpc(awaitedRpc.message.dest, clock.now());
+      awaitedRpc && findAwaitedRpc(this.#requests, awaitedRpc.message.dest, clock.now());
     const isExplainedByFault = getFaultImpact(node, since) !== undefined;
     return {
       node,
       awaitedRpc,
       blockedOn,
-      isQueued: awaitedRpc !== undefined && this.#requests.isQueued(awaitedRpc, clock.now()),
+      isQueued: awaitedRpc !== undefined && isQueued(this.#requests, awaitedRpc, clock.now()),
       since,
       isExplainedByFault,
     };
@@ -235,14 +241,16 @@ export class UnresponsiveNodeDetector implements Journal {
 
   /** Records that a node stopped replying, unless the node was killed or paused. */
   #recordSilence({ node, invokedAt, timedOutAt }: ClientTimeout): void {
-    const since = this.#requests.silentSince(node, timedOutAt);
+    const since = findSilenceStart(this.#requests, node, timedOutAt);
     if (since === undefined) return;
     const from = Math.min(since, invokedAt);
     if (this.#options.getFaultImpact(node, from) === 'own') return;
+    const { inbox } = this.#requests.trafficByNode.get(node)!;
+    const next = new Set([inbox[0], inbox.find(({ body }) => hasMsgId(body))]);
     this.#silences.set(node, {
       ...this.#createStall(node, from),
       since,
-      nextMessages: this.#requests.getNextMessages(node),
+      nextMessages: [...next].filter((message) => message !== undefined),
       noticedAt: timedOutAt,
       cpuTimeMs: this.#options.getCpuTimeMs(node),
     });
@@ -284,7 +292,7 @@ export class UnresponsiveNodeDetector implements Journal {
     const stalls = [...this.#statsByNode.values()].flatMap((stats) => [...stats.stalls.values()]);
     for (const { node, awaitedRpc } of [...stalls, ...this.#silences.values()]) {
       if (!awaitedRpc || awaitedRpc.message.body.type !== type) continue;
-      const cycle = this.#requests.findWaitCycle(node, awaitedRpc.message.body);
+      const cycle = findWaitCycle(this.#requests, node, awaitedRpc.message.body);
       if (cycle) return describeWaitCycle(cycle, awaitedRpc.message.body);
     }
     return undefined;
