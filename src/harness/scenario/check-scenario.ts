@@ -5,7 +5,7 @@ import {
   hasNodeMicrotasks,
 } from '../cluster/sandbox/async-sandbox.ts';
 import { hasType } from '../checkers/finding-types.ts';
-import { MissingTargetError } from '../stepper/base-stepper.ts';
+import { MissingTargetError } from '../stepper/step-runner.ts';
 import { type ScenarioStep, withNewClients } from '../stepper/step.ts';
 import { type ScenarioTarget, Stepper } from '../stepper/stepper.ts';
 import { awaitTurns, type Turns } from '../stepper/turns.ts';

@@ -1,5 +1,5 @@
 import { getReplyTimeoutMs } from '../runner/worker.ts';
-import { MessageLoopError } from '../stepper/base-stepper.ts';
+import { MessageLoopError } from '../stepper/step-runner.ts';
 import { Stepper, type ScenarioTarget } from '../stepper/stepper.ts';
 import { drainGenerator, type Turns } from '../stepper/turns.ts';
 import { type EndlessWait, runFinalOperations, type ScenarioEnding } from './final-operations.ts';
@@ -127,7 +127,7 @@ class FaultFreeRun {
   *#runOrdinaryRound(): Turns<boolean> {
     const stepper = this.#stepper;
     yield* stepper.recover(); // Recovery can set timers, which determine the length of the round.
-    this.#elapsedMs += stepper.roundMs;
+    this.#elapsedMs += stepper.steps.roundMs;
     const hasFailed = yield* runRound(stepper);
     this.#hasSettled ||= stepper.unsettled === undefined;
     return hasFailed;

@@ -12,7 +12,7 @@ import type { Turns } from '../stepper/turns.ts';
  */
 export function* runRound(stepper: Stepper): Turns<boolean> {
   yield* stepper.recover();
-  yield* stepper.passTime(stepper.roundMs);
+  yield* stepper.passTime(stepper.steps.roundMs);
   yield* stepper.deliverWaiting();
   return stepper.hasFailed;
 }
@@ -25,7 +25,7 @@ export function* runRound(stepper: Stepper): Turns<boolean> {
  */
 export function* runHop(stepper: Stepper): Turns<boolean> {
   if (stepper.waiting.length > 0) yield* stepper.run(DELIVER_ROUND);
-  else yield* stepper.passTime(stepper.roundMs);
+  else yield* stepper.passTime(stepper.steps.roundMs);
   return stepper.waiting.length === 0;
 }
 

@@ -74,9 +74,9 @@ describe('Stepper', () => {
       ...gossipInFlight,
       ...steps.split('; '),
     ]);
-    const { fingerprint, waiting, cut, gone, nodes } = stepper;
+    const { fingerprint, waiting, gone, nodes } = stepper;
     const clocks = nodes.map(({ now }) => now);
-    return { fingerprint, waiting, cut, gone, clocks, warnings };
+    return { fingerprint, waiting, cut: stepper.steps.cut, gone, clocks, warnings };
   };
 
   it.each([

@@ -1,6 +1,6 @@
 import type { Message } from '../../../node/wire/message.ts';
 import { serializeState } from '../../cluster/simulated-node/serialize-state.ts';
-import type { NodeStep } from '../../stepper/base-stepper.ts';
+import type { NodeStep } from '../../stepper/step-runner.ts';
 import { StringInterner, TupleInterner } from '../search/interning.ts';
 import {
   type EventId,

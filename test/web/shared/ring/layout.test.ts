@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { buildTopology } from '../../../../src/harness/cluster/network/topologies.ts';
-import { getLinkKey } from '../../../../src/harness/stepper/base-stepper.ts';
+import { getLinkKey } from '../../../../src/harness/stepper/step-runner.ts';
 import { getCrownPosition } from '../../../../src/web/shared/ring/captions.ts';
 import { layOutRing } from '../../../../src/web/shared/ring/layout.ts';
 

@@ -1,6 +1,6 @@
 import type { EndpointId } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import { type ScenarioStep, type LinkSelector, DELIVER_ALL, formatStep } from './step.ts';
+import { type ScenarioStep, type LinkSelector, formatStep } from './step.ts';
 import type { Turns } from './turns.ts';
 
 /**
@@ -19,9 +19,7 @@ export type OnSkip = (id: EndpointId, reason: string) => void;
 
 type StepWithNode = Extract<ScenarioStep, { node?: EndpointId | undefined }>;
 
-/**
- * Maximum number of deliveries in one `deliver` step. Stops nodes that reply to each other forever.
- */
+/** Maximum number of deliveries in one `deliver` step, because nodes can reply forever. */
 export const MAX_DELIVERIES = 10_000;
 
 /** Minimum time that one fault-free round advances the clocks. */
@@ -45,38 +43,67 @@ export class MessageLoopError extends UsageError {
   }
 }
 
-/**
- * Base class of a cluster that advances one scenario step at a time. `Stepper` runs live nodes, and
- * the model checker runs interned states. `M` is the message representation.
- */
-export abstract class BaseStepper<M> {
-  /** The in-flight messages, in send order. */
-  waiting: M[] = [];
-  /** The partitioned links, as keys from `getLinkKey`. */
-  readonly cut = new Set<string>();
-
-  abstract get nodeIds(): readonly EndpointId[];
-  protected abstract isRunning(id: EndpointId): boolean;
-  /** Returns whether a node was killed permanently. */
-  protected abstract isGone(id: EndpointId): boolean;
-  /** Returns whether a node's setup request is held back until a `setup` step. */
-  protected abstract isSetupHeld(id: EndpointId): boolean;
-  protected abstract getEndpoints(message: M): { src: EndpointId; dest: EndpointId };
-  protected abstract ask(id: EndpointId, question: string): void;
-  protected abstract applyNodeStep(id: EndpointId, step: NodeStep): void;
-  protected abstract arrive(message: M): void;
-  protected abstract lose(message: M): void;
-  protected abstract duplicate(message: M): void;
+/** The nodes that steps act on: live nodes, or interned states. `M` represents a message. */
+export interface SteppedCluster<M> {
+  readonly nodeIds: readonly EndpointId[];
   /** The time until the next timer of any node is due, or `Infinity` if there is none. */
-  protected abstract get nextTimerMs(): number;
+  readonly nextTimerMs: number;
+  /** Whether a node stopped on its own, for example by throwing. */
+  readonly hasFailed: boolean;
+  /** Whether a node may still be working, although no message or timer is pending. */
+  readonly hasHiddenState?: boolean;
+  isRunning(id: EndpointId): boolean;
+  /** Returns whether a node was killed permanently. */
+  isGone(id: EndpointId): boolean;
+  /** Returns whether a node's setup request is held back until a `setup` step. */
+  isSetupHeld(id: EndpointId): boolean;
+  /** Describes why a node stopped on its own, if it did. */
+  describeStop?(id: EndpointId): string | undefined;
+  getEndpoints(message: M): { src: EndpointId; dest: EndpointId };
+  ask(id: EndpointId, question: string): void;
+  applyNodeStep(id: EndpointId, step: NodeStep): void;
+  arrive(message: M): void;
+  lose?(message: M): void;
+  duplicate(message: M): void;
   /** Advances all clocks, and fires the timers that become due. */
-  protected abstract passTime(ms: number): Turns;
+  passTime(ms: number): Turns;
   /** Delivers messages until none are in flight. */
-  protected abstract deliverWaiting(): Turns;
+  deliverWaiting(): Turns;
+}
+
+/** Validates scenario steps and applies them to a cluster. Owns the messages and the cut links. */
+export class StepRunner<M> {
+  readonly #cluster: SteppedCluster<M>;
+  readonly #cut = new Set<string>();
+  #waiting: M[];
+
+  constructor(cluster: SteppedCluster<M>, waiting: M[] = []) {
+    this.#cluster = cluster;
+    this.#waiting = waiting;
+  }
+
+  /** The in-flight messages, in send order. */
+  get waiting(): readonly M[] {
+    return this.#waiting;
+  }
+
+  /** The partitioned links, as keys from `getLinkKey`. */
+  get cut(): ReadonlySet<string> {
+    return this.#cut;
+  }
+
+  send(message: M): void {
+    this.#waiting.push(message);
+  }
+
+  /** Replaces the in-flight messages. `update` may modify and return its argument. */
+  updateWaiting(update: (waiting: M[]) => M[]): void {
+    this.#waiting = update(this.#waiting);
+  }
 
   /** The length of the next fault-free round, which lasts at least until a timer is due. */
   get roundMs(): number {
-    const { nextTimerMs } = this;
+    const { nextTimerMs } = this.#cluster;
     return Math.max(ROUND_MS, Number.isFinite(nextTimerMs) ? Math.ceil(nextTimerMs) : 0);
   }
 
@@ -85,46 +112,28 @@ export abstract class BaseStepper<M> {
    * client's timeout, or when a node fails.
    */
   *awaitReply(isWaiting: () => boolean, timeoutMs: number): Turns {
-    const canContinue = () => isWaiting() && !this.hasFailed;
+    const cluster = this.#cluster;
+    const canContinue = () => isWaiting() && !cluster.hasFailed;
     for (let remainingMs = timeoutMs; canContinue();) {
-      if (this.waiting.length > 0) yield* this.deliverWaiting();
-      if (!canContinue() || remainingMs <= 0 || !this.canProgress) return;
+      if (this.#waiting.length > 0) yield* cluster.deliverWaiting();
+      const isIdle = this.#waiting.length === 0 && cluster.nextTimerMs === Infinity;
+      if (!canContinue() || remainingMs <= 0 || (isIdle && !cluster.hasHiddenState)) return;
       const ms = Math.min(this.roundMs, remainingMs);
       remainingMs -= ms;
-      yield* this.passTime(ms);
+      yield* cluster.passTime(ms);
     }
   }
 
-  /** Whether anything can still happen without another step. */
-  protected get canProgress(): boolean {
-    return this.waiting.length > 0 || this.nextTimerMs !== Infinity;
-  }
-
-  /**
-   * Generates the steps that heal partitions, restart and set up nodes, and deliver all messages. Apply
-   * each step before requesting the next.
-   */
+  /** Generates the steps that end all faults. Apply each step before requesting the next. */
   *generateRecoverySteps(): Generator<ScenarioStep> {
-    if (this.cut.size > 0) yield { verb: 'heal' };
-    for (const node of this.#stoppedNodes) yield { verb: 'restart', node };
-    for (const node of this.nodeIds) if (this.isSetupHeld(node)) yield { verb: 'setup', node };
-    yield* this.generateDeliverySteps();
-  }
-
-  protected *generateDeliverySteps(): Generator<ScenarioStep> {
-    if (this.waiting.length > 0) yield DELIVER_ALL;
+    if (this.#cut.size > 0) yield { verb: 'heal' };
+    for (const node of this.stoppedNodes) yield { verb: 'restart', node };
+    for (const node of this.#cluster.nodeIds)
+      if (this.#cluster.isSetupHeld(node)) yield { verb: 'setup', node };
   }
 
   /**
-   * Whether a node is down without having been killed permanently. After recovery, this means that
-   * the node stopped on its own, for example by throwing.
-   */
-  get hasFailed(): boolean {
-    return this.#stoppedNodes.length > 0;
-  }
-
-  /**
-   * Applies a parsed step.
+   * Applies a parsed step. A plain `deliver` covers only the messages that are already in flight.
    *
    * @throws UsageError if the step isn't possible in the current state
    */
@@ -143,20 +152,20 @@ export abstract class BaseStepper<M> {
   }
 
   #applySingleStep(step: ScenarioStep): void {
+    const cluster = this.#cluster;
     switch (step.verb) {
       case 'start':
         throw new UsageError(MISPLACED_START_MESSAGE);
       case 'ask':
-        return this.ask(this.#requireRunningNode(step), step.question);
+        return cluster.ask(this.#requireRunningNode(step), step.question);
       case 'deliver':
-        if (!step.link && !step.isRound) return this.#deliverEach();
-        for (const message of this.#remove(step.link)) this.arrive(message);
+        for (const message of this.#remove(step.link)) cluster.arrive(message);
         return undefined;
       case 'drop':
-        for (const message of this.#remove(step.link)) this.lose(message);
+        for (const message of this.#remove(step.link)) cluster.lose?.(message);
         return undefined;
       case 'double':
-        for (const message of this.#select(step.link)) this.duplicate(message);
+        for (const index of this.#findIndices(step.link)) cluster.duplicate(this.#waiting[index]!);
         return undefined;
       case 'pass': {
         const { node, ...event } = step;
@@ -164,90 +173,73 @@ export abstract class BaseStepper<M> {
           throw new UsageError(
             'The "pass" step needs a positive number of milliseconds. Example: pass n0 100',
           );
-        const runningNodes = this.nodeIds.filter((id) => this.isRunning(id));
+        const runningNodes = cluster.nodeIds.filter((id) => cluster.isRunning(id));
         for (const id of node === undefined ? runningNodes : [this.#requireKnownNode(step)])
-          this.applyNodeStep(id, event);
+          cluster.applyNodeStep(id, event);
         return undefined;
       }
       case 'cut':
-        for (const link of this.#getAffectedLinks(step)) this.cut.add(link);
+        for (const link of this.#getAffectedLinks(step)) this.#cut.add(link);
         return undefined;
       case 'heal':
-        if (step.node === undefined) this.cut.clear();
-        else for (const link of this.#getAffectedLinks(step)) this.cut.delete(link);
+        if (step.node === undefined) this.#cut.clear();
+        else for (const link of this.#getAffectedLinks(step)) this.#cut.delete(link);
         return undefined;
       case 'setup':
-        if (!this.isSetupHeld(this.#requireRunningNode(step))) {
+        if (!cluster.isSetupHeld(this.#requireRunningNode(step))) {
           throw new MissingTargetError(
             `No setup request is held back for ${step.node}. It must follow: restart ${step.node} init-only`,
           );
         }
-        return this.applyNodeStep(step.node, { verb: 'setup' });
+        return cluster.applyNodeStep(step.node, { verb: 'setup' });
       case 'fire':
       case 'kill': {
         const { node: _, ...event } = step;
-        return this.applyNodeStep(this.#requireRunningNode(step), event);
+        return cluster.applyNodeStep(this.#requireRunningNode(step), event);
       }
       case 'restart': {
         const { node, ...event } = step;
-        if (this.isRunning(this.#requireKnownNode(step))) {
+        if (cluster.isRunning(this.#requireKnownNode(step))) {
           throw new UsageError(
             `Cannot restart ${node} because it is running. Kill it first: kill ${node}`,
           );
         }
-        if (this.isGone(node))
+        if (cluster.isGone(node))
           throw new UsageError(`Cannot restart ${node} because it was killed permanently`);
-        return this.applyNodeStep(node, event);
+        return cluster.applyNodeStep(node, event);
       }
     }
   }
 
-  get #stoppedNodes(): readonly EndpointId[] {
-    return this.nodeIds.filter((id) => !this.isRunning(id) && !this.isGone(id));
+  get stoppedNodes(): readonly EndpointId[] {
+    const cluster = this.#cluster;
+    return cluster.nodeIds.filter((id) => !cluster.isRunning(id) && !cluster.isGone(id));
   }
 
-  protected isCut({ src, dest }: { src: EndpointId; dest: EndpointId }): boolean {
-    return this.cut.has(getLinkKey(src, dest));
+  isCut({ src, dest }: { src: EndpointId; dest: EndpointId }): boolean {
+    return this.#cut.has(getLinkKey(src, dest));
   }
 
-  /**
-   * Delivers up to `limit` messages, including those sent in response. Returns whether no messages
-   * remain in flight.
-   */
-  deliverAll(limit = MAX_DELIVERIES): boolean {
-    for (let remaining = limit; remaining > 0; remaining--) {
-      const next = this.waiting.shift();
-      if (next === undefined) return true;
-      this.arrive(next);
-    }
-    return this.waiting.length === 0;
-  }
-
-  #deliverEach(): void {
-    if (!this.deliverAll()) throw new MessageLoopError();
+  /** Delivers up to `limit` messages, including those sent in response. */
+  deliver(limit: number): void {
+    for (let count = 0; count < limit && this.#waiting.length > 0; count++)
+      this.#cluster.arrive(this.#waiting.shift()!);
   }
 
   #remove(link?: LinkSelector): M[] {
     const taken = new Set(this.#findIndices(link));
-    const messages = this.waiting;
-    this.waiting = messages.filter((_, place) => !taken.has(place));
+    const messages = this.#waiting;
+    this.#waiting = messages.filter((_, place) => !taken.has(place));
     return messages.filter((_, place) => taken.has(place));
   }
 
-  #select(link?: LinkSelector): M[] {
-    return this.#findIndices(link).map((place) => this.waiting[place] as M);
-  }
-
-  /**
-   * Returns the indices in `waiting` of the selected messages, or of all messages if there is no
-   * selector.
-   */
+  /** Returns the indices in `waiting` of the selected messages. The default is all messages. */
   #findIndices(link?: LinkSelector): number[] {
-    const indices = [...this.waiting.keys()];
+    const indices = [...this.#waiting.keys()];
     if (!link) return indices;
     const { src, dest, place } = link;
     const onLink = indices.filter((index) => {
-      const ends = this.getEndpoints(this.waiting[index] as M);
+      const ends = this.#cluster.getEndpoints(this.#waiting[index] as M);
       return isNamedBy(ends.src, src) && isNamedBy(ends.dest, dest);
     });
     const selected = place === undefined ? onLink : onLink.slice(place - 1, place);
@@ -261,26 +253,24 @@ export abstract class BaseStepper<M> {
     const id = this.#requireKnownNode(step);
     const others = step.other
       ? [this.#requireKnownNode(step, 'other')]
-      : this.nodeIds.filter((nodeId) => nodeId !== id);
+      : this.#cluster.nodeIds.filter((nodeId) => nodeId !== id);
     return others.map((nodeId) => getLinkKey(id, nodeId));
   }
 
   #requireRunningNode(step: StepWithNode): EndpointId {
     const id = this.#requireKnownNode(step);
-    if (this.isRunning(id)) return id;
-    const stop = this.describeStop?.(id);
+    if (this.#cluster.isRunning(id)) return id;
+    const stop = this.#cluster.describeStop?.(id);
     throw new UsageError(
       `Node ${id} is not running${stop ? ` (${stop})` : ''}. Restart it first: restart ${id}`,
     );
   }
 
-  /** Describes why a node stopped on its own, if it did. */
-  protected describeStop?(id: EndpointId): string | undefined;
-
   #requireKnownNode(step: StepWithNode, part: 'node' | 'other' = 'node'): EndpointId {
     const { [part]: id }: { node?: EndpointId | undefined; other?: EndpointId | undefined } = step;
-    if (id !== undefined && this.nodeIds.includes(id)) return id;
-    const exampleNode = this.nodeIds.find((nodeId) => part === 'node' || nodeId !== step.node);
+    const { nodeIds } = this.#cluster;
+    if (id !== undefined && nodeIds.includes(id)) return id;
+    const exampleNode = nodeIds.find((nodeId) => part === 'node' || nodeId !== step.node);
     const example = formatStep({ ...step, [part]: exampleNode });
     throw new UsageError(
       id
@@ -292,10 +282,7 @@ export abstract class BaseStepper<M> {
 
 const isNamedBy = (id: EndpointId, word: string) => id === word || id === word.toLowerCase();
 
-/**
- * Returns the key of the undirected link between two nodes. The order of the arguments doesn't
- * matter.
- */
+/** Returns the key of the undirected link between two nodes, in either order. */
 export function getLinkKey(first: EndpointId, second: EndpointId): string {
   return first < second ? `${first} ${second}` : `${second} ${first}`;
 }
