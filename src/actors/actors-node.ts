@@ -1,16 +1,12 @@
 import { Type } from 'typebox';
 import type { AnyStateMachine } from 'xstate';
-import { findMachineMistakes } from '../node/statechart/machine-warnings.ts';
-import { listMachines, listParts, listStates } from '../node/statechart/walk.ts';
-import {
-  type NodeDefinition,
-  type NodeProgram,
-  toNodeDefinition,
-} from '../node/api/define-node.ts';
+import { listParts } from '../node/statechart/walk.ts';
+import { type NodeProgram, toNodeDefinition } from '../node/api/define-node.ts';
+import { isStateMachine } from '../node/xstate/internals.ts';
+import type { ServiceNode } from '../replication/raft/define-service.ts';
+import type { ActorsDefinition } from '../service/common/service-definition.ts';
 import type { Json } from '../node/wire/json/json-value.ts';
 import { defineProtocol, type MessageSpecs } from '../node/api/protocol.ts';
-import { rejectRemovedNames } from '../node/wire/removed-names.ts';
-import { InvalidExportError } from '../node/wire/usage-error.ts';
 import {
   type ActorProgram,
   type ActorStorage,
@@ -19,34 +15,32 @@ import {
 } from './backend/actor-storage.ts';
 import { RaftBackend, STORE_REQUEST_TYPES } from './raft/raft-backend.ts';
 import { ActorHistoryStore, hasStoredHistory } from './history/history-store.ts';
-import { validateSteps } from './migration/steps/step-table.ts';
-import { getMachineOutline } from './migration/outline/machine-outline.ts';
 import { planMigration } from './migration/plan-migration.ts';
-import { listInlineSites, listSites } from './migration/snapshot/inline-code.ts';
-import { validateTwins } from './migration/snapshot/twins.ts';
 import { listVersionsToRegister } from './migration/versions/marker-version.ts';
-import { validateRenamed } from './migration/versions/renames.ts';
 import { serializeMachineVersion } from './migration/versions/versions.ts';
 import { parseAddresses } from './messaging/addresses.ts';
 import { ServiceRegistry } from './messaging/service-registry.ts';
-import { MAX_TIMER_DELAY_MS } from '../node/wire/timer-limit.ts';
 import { PromiseMetrics } from './host/environment/promise-metrics.ts';
 import type { ReplicatedActorsState } from './state/stored-state.ts';
 import { actorProtocol } from './requests/actor-requests.ts';
-import { findExportProblem, type MachineModule } from './api/machine-module.ts';
+import type { MachineModule } from './api/machine-module.ts';
 import { listValues } from './queries/count-actors.ts';
-import { checkXState } from './system/check-xstate.ts';
 import type { ServiceSettings } from './backend/owner-session.ts';
+import { actorServiceOptions } from './actor-options.ts';
+import { validateMachine } from './validate-machine.ts';
 import { registerOwnErrors } from './own-errors.ts';
 import { registerExportedErrors } from './values/error-classes.ts';
 
-/** The part of the store node's context, or of a backup, that holds the actors. */
-type WithState<State> = { applied: { state: State; shape?: string[] } };
-type StoreBackup = WithState<Json>;
+/** The part of a backup that holds the actors. */
+type StoreBackup = { applied: { state: Json; shape?: string[] } };
 
 /** The store's node definition. Back ends and migration dry runs call its service directly. */
-interface StoreNode extends NodeDefinition {
+interface StoreNode extends ServiceNode {
   service: ActorStorage['store'];
+}
+
+export interface ActorsNode extends ActorsDefinition {
+  registry: ServiceRegistry;
 }
 
 /** A machine, its name in URLs and references, and the named exports of its module. */
@@ -56,47 +50,10 @@ const HOUR_MS = 3600 * 1000;
 
 const MB = 1_000_000;
 
-/** Options that an actor service accepts in addition to those of every replicated service. */
-const actorServiceOptions = {
-  retention: Type.Number({
-    title: 'hours',
-    minimum: 0,
-    default: 24,
-    description: 'retention period for finished actors',
-  }),
-  keyRetention: Type.Number({
-    title: 'hours',
-    minimum: 0,
-    maximum: 1_000_000,
-    default: 24,
-    description: 'retention period for the idempotency keys that callers choose',
-  }),
-  history: Type.Integer({
-    title: 'events',
-    minimum: 0,
-    default: 100,
-    description:
-      'number of recent events to retain in the history of each actor; 0 disables the history',
-  }),
-  historySize: Type.Number({
-    title: 'MB',
-    exclusiveMinimum: 0,
-    maximum: 500,
-    default: 64,
-    description: 'maximum total size of the history of all actors',
-  }),
-  remotes: Type.String({
-    title: 'machine=URL,…',
-    default: '',
-    description:
-      'URLs of actor services in other processes that these actors send events to, such as warehouse=http://127.0.0.1:4281',
-  }),
-};
-
 /**
  * Creates the definition of a node that persists and runs the actors of an XState machine.
  *
- * @param exported A module's default export. Anything other than an XState machine is returned
+ * @param machine A module's default export. Anything other than a plain XState machine is returned
  *   unchanged.
  * @param storeNode The node definition of the replicated actor store.
  * @param fileName The machine name to use if the machine has no `id`.
@@ -105,32 +62,20 @@ const actorServiceOptions = {
  * @throws Error if the machine, a child machine, or a named export is invalid.
  */
 export function actorsNode(
-  exported: unknown,
-  storeNode: NodeDefinition,
+  machine: unknown,
+  storeNode: ServiceNode,
   fileName: string,
   module: MachineModule = {},
   registry = new ServiceRegistry(),
 ): unknown {
-  const machine = toNodeDefinition(exported)?.plainMachine;
+  if (!isStateMachine(machine) || toNodeDefinition(machine)?.kind !== 'machine') return machine;
   // A machine that replies to requests is a node that lacks its protocol, which `create` reports.
-  if (!machine || hasReplyAction(machine)) return exported;
-  checkXState(machine);
+  if (hasReplyAction(machine)) return machine;
   // XState's default ID is "(machine)".
   const name = machine.id === '(machine)' ? fileName : machine.id;
-  // XState ignores these mistakes, and reports an invalid `initial` only when an actor enters its state.
-  const { errors } = findMachineMistakes(machine);
-  if (errors.length > 0) throw new InvalidExportError(errors.join('\n'));
-  for (const { root } of listMachines(machine))
-    for (const state of listStates(root)) void state.initial;
-  rejectRemovedNames('machine module', module);
-  const problem = findExportProblem(module) ?? findLimitProblem(machine, module);
-  if (problem) throw new InvalidExportError(problem);
-  validateSteps(machine, module);
-  validateTwins(machine, listInlineSites(machine));
+  validateMachine(machine, module);
   registerOwnErrors();
   registerExportedErrors(module);
-  if (module.renamed !== undefined)
-    validateRenamed(getMachineOutline(machine), module.renamed, listSites(machine));
   return extendStoreNode(storeNode as StoreNode, { name, machine, module }, registry);
 }
 
@@ -141,15 +86,17 @@ function extendStoreNode(storeNode: StoreNode, hosted: HostedMachine, registry: 
   // Unlike a spread, this preserves getters and non-enumerable properties.
   const copy = Object.defineProperties({}, Object.getOwnPropertyDescriptors(storeNode));
   return Object.assign(copy, {
+    kind: 'actors',
     actors: hosted.name,
-    metrics: async (snapshot: { context: WithState<ReplicatedActorsState> }) => {
-      const { state } = snapshot.context.applied;
+    registry,
+    metrics: async (snapshot) => {
+      const state = snapshot.context.applied.state as ReplicatedActorsState;
       const actors = listValues(state.actors);
       const stateMetrics = await getStateMetrics(hosted.machine, state, actors, Date.now());
-      const common = (await storeNode.metrics?.(snapshot as never)) ?? [];
+      const common = await storeNode.metrics(snapshot);
       return [...stateMetrics, ...promiseMetrics.metrics, ...common];
     },
-    foresee: (backup) => planFromBackup(hosted, storeNode, backup as unknown as StoreBackup),
+    planMigration: (backup) => planFromBackup(hosted, storeNode, backup as unknown as StoreBackup),
     options: Type.Object({ ...options.properties, ...actorServiceOptions }),
     create: ({ retention, keyRetention, history, historySize, remotes: remoteUrls, ...common }) => {
       const storeProgram = create(common);
@@ -166,7 +113,7 @@ function extendStoreNode(storeNode: StoreNode, hosted: HostedMachine, registry: 
       const actorStorage = createActorStorage(storeNode.service, settings, maxStateLength);
       return createActorProgram(storeProgram, settings, actorStorage);
     },
-  } satisfies Partial<NodeDefinition>);
+  } satisfies Partial<ActorsNode>);
 }
 
 /** Returns a program that serves actor requests instead of the store's internal requests. */
@@ -212,27 +159,4 @@ function hasReplyAction(machine: AnyStateMachine): boolean {
     ...Object.values(machine.implementations.actions),
     ...listParts(machine).map(({ implementation }) => implementation),
   ].some((action) => Object(action).chartName === 'reply');
-}
-
-/** Describes the first unknown actor, unknown option, or invalid value in the `limits` export. */
-function findLimitProblem(
-  machine: AnyStateMachine,
-  { limits = {} }: MachineModule,
-): string | undefined {
-  const names = listMachines(machine).flatMap(({ implementations }) =>
-    Object.keys(implementations.actors),
-  );
-  for (const [name, limit] of Object.entries(limits)) {
-    const { concurrency = 1, timeoutMs = 1, ...unknownOptions } = limit;
-    const [unknownOption] = Object.keys(unknownOptions);
-    if (!names.includes(name))
-      return `Unknown actor "${name}" in the limits export. Actors in setup({ actors }): ${names.join(', ') || 'none'}.`;
-    if (unknownOption !== undefined)
-      return `Unknown option "${unknownOption}" in limits.${name}. Valid options: concurrency, timeoutMs.`;
-    if (!Number.isInteger(concurrency) || concurrency < 1)
-      return `Invalid limits.${name}.concurrency: ${concurrency}. Use a positive integer.`;
-    if (!(timeoutMs > 0 && timeoutMs <= MAX_TIMER_DELAY_MS))
-      return `Invalid limits.${name}.timeoutMs: ${timeoutMs}. Use a positive number of milliseconds, at most ${MAX_TIMER_DELAY_MS}.`;
-  }
-  return undefined;
 }

@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { createMachine } from 'xstate';
 import { ServiceClient } from '../../src/service/client/service-client.ts';
-import { createLocalTransport } from '../../src/service/local-transport.ts';
+import { createLocalTransport } from '../../src/service/raft/local-client.ts';
 import { formatRejection, generateKey, getKeyTime } from '../../src/service/common/unique-id.ts';
 import { LocalRequests } from '../../src/service/common/local-requests.ts';
 import type { RunningService } from '../../src/service/lifecycle/run-lifecycle.ts';

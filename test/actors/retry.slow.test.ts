@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { connect } from '../../src/service/client/connect.ts';
+import { connect } from '../../src/client.ts';
 import { ServiceProcess } from '../support/nats/service-process.ts';
 import { createCliRunner } from '../support/processes/cli-runner.ts';
 

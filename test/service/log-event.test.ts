@@ -10,7 +10,11 @@ test('a log event whose text is a number does not stop a service', async () => {
     id: 'pinger',
     on: { ping: { actions: [emit({ type: 'log', text: 7 }), reply()] } },
   } as never);
-  const definition: any = Object.assign(toNodeDefinition(machine)!, { requests });
+  const definition: any = Object.assign(toNodeDefinition(machine)!, {
+    kind: 'raft',
+    requests,
+    status() {},
+  });
   const lines: string[] = [];
   const service: any = await serve(definition, { log: (line) => void lines.push(line) });
   await service.ping().finally(() => service.close());

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import locks from '../../machines/locks/locks.ts';
-import { connect } from '../../src/service/client/connect.ts';
+import { connect } from '../../src/client.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { ServiceProcess } from '../support/nats/service-process.ts';
 import { createCliRunner } from '../support/processes/cli-runner.ts';

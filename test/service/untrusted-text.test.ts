@@ -7,7 +7,7 @@ import { RpcError } from '../../src/node/api/rpc-error.ts';
 import { createLog } from '../../src/node/runtime/log.ts';
 import { PromiseMetrics } from '../../src/actors/host/environment/promise-metrics.ts';
 import { actorRef } from '../../src/actors/api/reference.ts';
-import { sendEvents } from '../../src/service/http/event-stream.ts';
+import { sendEvents } from '../../src/actors/http/event-stream.ts';
 import { formatPrometheusText } from '../../src/service/common/metric.ts';
 
 const RAW = 'a\u001B[2J\r\n\u009B\u202Eb';

@@ -1,11 +1,25 @@
-import type { TSchema } from 'typebox';
-import type { NodeDefinition } from '../../node/api/define-node.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { SLOT_COUNT } from '../state/slot.ts';
-import type { ServiceStartOptions } from '../../service/lifecycle/start-options.ts';
+import type { PostgresPool } from './connection/pool.ts';
 
-/** Returns an option's name as the user writes it. */
-export type OptionNamer = (option: keyof ServiceStartOptions | 'dataDir') => string;
+/** The options of durable actors that are stored in PostgreSQL. */
+export interface PostgresOptions {
+  /** Stores actors in PostgreSQL: a URL such as `postgres://USER:PASSWORD@HOST/DATABASE`, or a `Pool` from `pg`. */
+  postgres?: string | PostgresPool | undefined;
+  /** The PostgreSQL schema that holds the tables. Defaults to `maelstate`. */
+  postgresSchema?: string | undefined;
+  /** With PostgreSQL, divides the actors into this many shards, up to 16, so that several processes run them. */
+  shards?: number | undefined;
+  /** With PostgreSQL, how long after the owner crashes a standby takes over, in milliseconds. Defaults to 3,000. */
+  leaseTimeout?: number | undefined;
+  /**
+   * With a PostgreSQL URL, how long the owner keeps its lease while its event loop is blocked, in
+   * milliseconds. Defaults to 30,000.
+   */
+  stallTimeout?: number | undefined;
+  /** With PostgreSQL, the memory for actors that no request is using, in MB. Defaults to 32. */
+  cacheSize?: number | undefined;
+}
 
 const DAY_MS = 24 * 3_600_000;
 const MB = 1_000_000;
@@ -52,11 +66,7 @@ export const postgresOptions = {
     default: 32,
     description: 'memory for actors that no request is using',
   },
-} as const satisfies Partial<Record<keyof ServiceStartOptions, NumberSchema>>;
-
-export const POSTGRES_OPTION_NAMES = Object.keys(
-  postgresOptions,
-) as (keyof typeof postgresOptions)[];
+} as const satisfies Partial<Record<keyof PostgresOptions, NumberSchema>>;
 
 /** The values of `postgresOptions`, with defaults, in milliseconds and bytes. */
 export interface PostgresSettings {
@@ -69,8 +79,8 @@ export interface PostgresSettings {
 
 /** @throws UsageError if an option is invalid */
 export function resolvePostgresOptions(
-  options: ServiceStartOptions,
-  nameOf: OptionNamer,
+  options: PostgresOptions,
+  nameOf: (option: string) => string,
 ): PostgresSettings {
   const resolve = (name: keyof typeof postgresOptions): number => {
     const schema: NumberSchema = postgresOptions[name];
@@ -89,16 +99,4 @@ export function resolvePostgresOptions(
     stallMs: resolve('stallTimeout'),
     cacheBytes: resolve('cacheSize') * MB,
   };
-}
-
-/** Removes the default and the maximum of `maxState`, which exist because Raft keeps the state in memory. */
-export function withoutStateLimit(definition: NodeDefinition): NodeDefinition {
-  const { options, actors } = definition;
-  if (actors === undefined) return definition;
-  const { maximum: _, ...limit } = options.properties['maxState'] as TSchema & { maximum?: number };
-  const maxState = { ...limit, default: undefined };
-  const required = options.required?.filter((name) => name !== 'maxState');
-  const unlimited = { ...options, required, properties: { ...options.properties, maxState } };
-  // The result inherits every other member from the definition.
-  return Object.create(definition, { options: { value: unlimited } }) as NodeDefinition;
 }

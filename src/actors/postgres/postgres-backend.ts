@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { NodeDefinition } from '../../node/api/define-node.ts';
+import type { ActorsDefinition } from '../../service/common/service-definition.ts';
 import type { Log } from '../../node/api/log.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { now } from '../../node/runtime/process-environment.ts';
@@ -9,7 +9,7 @@ import {
   type ServiceBackend,
   type ServiceContext,
 } from '../../service/lifecycle/run-lifecycle.ts';
-import type { Relations } from '../../service/lifecycle/start-options.ts';
+import { toPagedBody } from '../backup/backup-pages.ts';
 import { startBackup } from './backup/backup.ts';
 import { restoreToPostgres } from './backup/restore.ts';
 import { DatabaseError } from './connection/database-error.ts';
@@ -25,13 +25,15 @@ import { prepareSchema, type Tables } from './tables/schema.ts';
 /** The delay before the database is prepared again after a transient error. */
 const STARTUP_RETRY_MS = 250;
 
-interface BackendSetup extends Pick<Relations, 'related'> {
-  definition: NodeDefinition;
+interface BackendSetup {
+  definition: ActorsDefinition;
   program: ActorProgram;
   tables: Tables;
   settings: PostgresSettings;
   /** Absent if the application passed in a pool, which the lease thread can't use. */
   url: string | undefined;
+  /** The services whose backups must be consistent with this service's backup. */
+  related: string[] | undefined;
   /** The backup file to restore at startup. */
   restore: string | undefined;
   log: Log;
@@ -100,8 +102,8 @@ export function createPostgresBackend(
     ],
     async backup() {
       if (!node) return undefined;
-      const backup = await startBackup(tables, program, stopping.signal);
-      return related ? { ...backup, related } : backup;
+      const { pages, ...head } = await startBackup(tables, program, stopping.signal);
+      return toPagedBody({ ...head, ...(related && { related }) }, pages);
     },
     handOver: async () => (node?.hasSuccessor ? node.release() : undefined),
     release: async () => node?.release(),

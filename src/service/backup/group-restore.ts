@@ -1,6 +1,6 @@
 import type { EndpointId } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
-import { isPlainObject } from '../../actors/values/properties.ts';
+import { isPlainObject } from '../../replication/plain-values.ts';
 import { hasData, readBackup } from './backup.ts';
 import type { StoredService } from '../replica/data-directories.ts';
 

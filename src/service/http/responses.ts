@@ -1,5 +1,6 @@
 import type { Context } from 'hono';
 import { RpcError } from '../../node/api/rpc-error.ts';
+import { brandClass } from '../../node/wire/brand-class.ts';
 import { errorCodes } from '../../node/wire/error-codes.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { createEncodingErrorBody } from '../common/encoding-error.ts';
@@ -56,6 +57,8 @@ export class HttpRouteRejection extends Error {
     this.parts = parts;
   }
 }
+// A loader that converts this package to CommonJS still loads a second copy for `import()`.
+brandClass(HttpRouteRejection, 'httpRouteRejection');
 
 /**
  * Converts a node's reply to an HTTP response. If `includeType` is set, a successful response

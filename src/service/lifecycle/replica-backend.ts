@@ -1,9 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { NodeDefinition } from '../../node/api/define-node.ts';
-import type { Log } from '../../node/api/log.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
-import type { ConfiguredNode } from '../../node/runtime/options/command-line.ts';
-import type { NodeExtensions } from '../../node/runtime/run-node.ts';
 import { getNodeDirectory } from '../../node/storage/files.ts';
 import { waitUntilUnlocked } from '../../node/storage/lock.ts';
 import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
@@ -12,10 +8,11 @@ import { NatsTransport, type TransportOptions } from '../../transport/nats/nats-
 import { NodeLock } from '../../transport/nats/node-lock.ts';
 import { subscribeNode } from '../../transport/nats/subscribe-node.ts';
 import { hasStarted } from '../backup/backup.ts';
+import type { ServiceDefinition } from '../common/service-definition.ts';
 import { logClusterEvents } from '../nats/log-cluster-events.ts';
 import { type NodeReport, serveNodeReports } from '../nats/node-report.ts';
 import { createStoppedError, type ServiceContext } from './run-lifecycle.ts';
-import type { ResolvedStartOptions } from './start-options.ts';
+import type { ReplicaSetup } from './prepare-replica.ts';
 import {
   createInProcessNode,
   type InProcessNode,
@@ -25,18 +22,9 @@ import {
 /** Delay between attempts to connect to NATS. */
 const RETRY_MS = 500;
 
-export interface ReplicaSetup<Definition = NodeDefinition> {
-  definition: Definition;
-  /** The program created from `definition`. */
-  program: ConfiguredNode;
-  extensions: NodeExtensions;
-  /** Their `id` names the node's data directory. */
-  options: ResolvedStartOptions & { log: Log };
-}
-
 /** The steps that the back ends share whose node runs its own machine, alone or in a cluster on NATS. */
-export abstract class ReplicaBackend<Definition extends NodeDefinition = NodeDefinition> {
-  protected readonly setup: ReplicaSetup<Definition>;
+export abstract class ReplicaBackend<Definition extends ServiceDefinition, Options = object> {
+  protected readonly setup: ReplicaSetup<Definition, Options>;
   protected readonly context: ServiceContext;
   protected nodeIds: EndpointId[];
   /** Unset without NATS. */
@@ -48,7 +36,7 @@ export abstract class ReplicaBackend<Definition extends NodeDefinition = NodeDef
   /** Types of one-way messages, which get no reply even if they have a `msg_id`. */
   readonly #oneWayTypes: Set<string>;
 
-  constructor(setup: ReplicaSetup<Definition>, context: ServiceContext) {
+  constructor(setup: ReplicaSetup<Definition, Options>, context: ServiceContext) {
     const { program, options } = (this.setup = setup);
     this.context = context;
     this.nodeIds = options.nodes === 'auto' ? [context.id] : options.nodes;
@@ -86,7 +74,7 @@ export abstract class ReplicaBackend<Definition extends NodeDefinition = NodeDef
   }
 
   announce(address: string | undefined, warnsAboutMemory = !this.hasDisk): void {
-    const { definition, program, options } = this.setup;
+    const { program, options } = this.setup;
     const { id, report, hasStopped } = this.context;
     if (program.stores && warnsAboutMemory) {
       const advice = Object.hasOwn(options, 'postgres')
@@ -95,12 +83,12 @@ export abstract class ReplicaBackend<Definition extends NodeDefinition = NodeDef
       const risk = this.wire ? 'if all processes stop' : 'when the process exits';
       options.log(`Data is stored in memory only and will be lost ${risk}. ${advice}`, 'warning');
     }
-    const formatReadyMessage = ({ ready, service }: NodeReport) => {
+    const formatReadyMessage = ({ ready, service, actors }: NodeReport) => {
       if (address === undefined && !ready) return undefined;
       const members = service?.members ?? this.nodeIds;
       const name = members.length > 1 ? `${id} of ${members.join(', ')}` : id;
       const readiness = address === undefined ? 'is ready' : `is listening on ${address}`;
-      return `${definition.actors ?? program.name}: ${name} ${readiness}`;
+      return `${actors ?? program.name}: ${name} ${readiness}`;
     };
     const getReport = () => (hasStopped() ? undefined : report());
     void logClusterEvents(this.wire, getReport, options.log, formatReadyMessage);
@@ -123,11 +111,6 @@ export abstract class ReplicaBackend<Definition extends NodeDefinition = NodeDef
       });
     }
     node.receive(message);
-  }
-
-  async getMetrics() {
-    const snapshot = this.node?.snapshot();
-    return (snapshot && (await this.setup.definition.metrics?.(snapshot as never))) ?? [];
   }
 
   async release(): Promise<void> {

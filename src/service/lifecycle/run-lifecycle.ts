@@ -8,10 +8,11 @@ import { monitorEventLoopStalls } from '../../node/runtime/event-loop-stalls.ts'
 import type { Body, Message } from '../../node/wire/message.ts';
 import { type HttpServerOptions, listen } from '../../transport/http/listen.ts';
 import { realClock } from '../common/fake-timers.ts';
+import { getMachineName, type ServiceDefinition } from '../common/service-definition.ts';
 import { PROBES } from '../http/health-endpoints.ts';
 import { ProcessMetrics } from '../http/process-metrics.ts';
 import { RequestMetrics } from '../http/request-metrics.ts';
-import { createServiceApp, type NodeAccess } from '../http/service-app.ts';
+import type { CreateApp, NodeAccess } from '../http/service-app.ts';
 import {
   type LifecycleEvent,
   lifecycleMachine,
@@ -45,7 +46,7 @@ export interface ServiceBackend
   /** @throws RpcError if the node has not started */
   deliver(message: Message, onReply: (reply: Body) => void): void;
   getStatus(): Partial<Pick<NodeReport, 'lostMessages' | 'service' | 'gossip'>>;
-  getMetrics(): Promise<readonly Metric[]>;
+  getMetrics?(): Promise<readonly Metric[]>;
 }
 
 /** What `runLifecycle` provides to a back end. */
@@ -64,6 +65,13 @@ export interface ServiceContext {
   processMetrics: ProcessMetrics;
 }
 
+interface LifecycleSetup {
+  definition: ServiceDefinition;
+  program: NodeProgram;
+  options: HttpServerOptions & { log: Log };
+  createApp: CreateApp;
+}
+
 export const createStoppedError = () =>
   new RpcError('temporarily-unavailable', 'This node has stopped');
 
@@ -73,11 +81,12 @@ export const createStoppedError = () =>
  * @throws Error if the HTTP server can't listen on the port.
  */
 export async function runLifecycle(
-  program: NodeProgram,
-  options: HttpServerOptions & { id: string; actors?: string | undefined; log: Log },
+  { definition, program, options, createApp }: LifecycleSetup,
+  id: string,
   createBackend: (context: ServiceContext) => ServiceBackend,
 ): Promise<RunningService> {
-  const { id, actors, port, log } = options;
+  const { port, log } = options;
+  const actors = getMachineName(definition);
   const processMetrics = new ProcessMetrics();
   const requestMetrics = new RequestMetrics(Object.keys(program.protocol.specs));
   const send = (event: LifecycleEvent) => lifecycle.send(event);
@@ -121,7 +130,7 @@ export async function runLifecycle(
   const metrics = async () => [
     ...processMetrics.metrics,
     ...requestMetrics.metrics,
-    ...(await backend.getMetrics()),
+    ...((await backend.getMetrics?.()) ?? []),
   ];
   const backup = () => backend.backup?.();
   const { getShardHint } = backend;
@@ -135,7 +144,7 @@ export async function runLifecycle(
   const server =
     port === undefined
       ? undefined
-      : await listen(createServiceApp(nodeAccess).fetch, { ...options, probes: PROBES }).catch(
+      : await listen(createApp(nodeAccess).fetch, { ...options, probes: PROBES }).catch(
           async (error: unknown) => {
             await releaseResources();
             throw error;

@@ -1,6 +1,5 @@
 import type { HttpServerOptions } from '../../transport/http/listen.ts';
 import type { EndpointId } from '../../node/wire/message.ts';
-import type { PostgresPool } from '../../actors/postgres/connection/pool.ts';
 
 /** A fixed list of node IDs, or open membership. */
 export type Membership = EndpointId[] | 'auto';
@@ -20,34 +19,32 @@ export interface ServiceStartOptions<
   nats?: string;
   /** Name of the cluster on NATS. Defaults to `default`. */
   cluster?: string;
-  /** Whether a gossip service keeps its data in JetStream, if NATS has it. Defaults to `true`. */
-  jetstream?: boolean;
   /** Path of a backup from which to restore a new cluster. */
   restore?: string;
-  /** Stores actors in PostgreSQL: a URL such as `postgres://USER:PASSWORD@HOST/DATABASE`, or a `Pool` from `pg`. */
-  postgres?: string | PostgresPool | undefined;
-  /** The PostgreSQL schema that holds the tables. Defaults to `maelstate`. */
-  postgresSchema?: string | undefined;
-  /** With PostgreSQL, divides the actors into this many shards, up to 16, so that several processes run them. */
-  shards?: number | undefined;
-  /** With PostgreSQL, how long after the owner crashes a standby takes over, in milliseconds. Defaults to 3,000. */
-  leaseTimeout?: number | undefined;
+}
+
+/** The options of a gossip service. */
+export interface GossipOptions {
+  /** Whether a gossip service keeps its data in JetStream, if NATS has it. Defaults to `true`. */
+  jetstream?: boolean;
   /**
-   * With a PostgreSQL URL, how long the owner keeps its lease while its event loop is blocked, in
-   * milliseconds. Defaults to 30,000.
+   * For a gossip service, the target maximum time for a change to reach every node, in
+   * milliseconds. Defaults to 600. Up to that value, nodes send changes within a few milliseconds.
    */
-  stallTimeout?: number | undefined;
-  /** With PostgreSQL, the memory for actors that no request is using, in MB. Defaults to 32. */
-  cacheSize?: number | undefined;
+  staleness?: number;
 }
 
-/** A service's relations to the other services of its application. */
-export interface Relations {
-  /** The services whose backups must be consistent with this service's backup. */
-  related?: string[] | undefined;
+/** The options of a Raft service, and of durable actors. */
+export interface RaftOptions {
+  /** Number of Raft log entries to retain for lagging followers. */
+  keptEntries?: number;
+  /**
+   * Maximum size of the state, in MB. Writes that would grow the state further are rejected.
+   * Defaults to 400, and to no limit with PostgreSQL.
+   */
+  maxState?: number;
+  /** The election timeout, in milliseconds. */
+  electionTimeout?: number;
+  /** How long a request waits for a leader to be elected, in milliseconds. */
+  leaderWaitTimeout?: number;
 }
-
-/** Start options with defaults applied. */
-export type ResolvedStartOptions = ServiceStartOptions &
-  Relations &
-  Required<Pick<ServiceStartOptions, 'id' | 'nodes' | 'cluster'>>;

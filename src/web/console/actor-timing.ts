@@ -1,5 +1,5 @@
 import type { Chart } from '../../node/statechart/chart.ts';
-import type { ActorDetails } from '../../service/http/console-data.ts';
+import type { ActorDetails } from '../../actors/http/console-data.ts';
 import { formatLocalTime } from '../shared/format.ts';
 import type { ChartNotes } from '../shared/statechart/chart-notes.ts';
 import { getInvocationLabel, getTimerLabel } from '../inspect/records/event-labels.ts';

@@ -1,5 +1,5 @@
 import { render } from 'preact';
-import type { ConsoleData } from '../../service/http/console-data.ts';
+import type { ConsoleData } from '../../actors/http/console-data.ts';
 import { addStyles } from '../shared/add-styles.ts';
 import contextStyle from '../shared/context/context.css';
 import recordsStyle from '../inspect/records/records.css';

@@ -5,14 +5,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '
 import { serve, type Served, type ServeOptions } from 'maelstate/service';
 import { eventually } from '../../support/wait-until.ts';
 import { downloadBackup } from '../../../src/cli/commands/service/backup.ts';
-import { decodePages } from '../../../src/service/backup/backup-pages.ts';
-import {
-  type Backup,
-  checkBackup,
-  readBackup,
-  writeBackup,
-  writePagedBackup,
-} from '../../../src/service/backup/backup.ts';
+import { checkBackup, writePagedBackup } from '../../../src/actors/backup/paged-backup.ts';
+import { decodePages } from '../../../src/actors/backup/backup-pages.ts';
+import { type Backup, readBackup, writeBackup } from '../../../src/service/backup/backup.ts';
 import { findFreePort } from '../../support/free-port.ts';
 import { account } from '../../support/postgres/account.ts';
 import { addOldKeys, copyActors } from '../../support/postgres/copy-actors.ts';

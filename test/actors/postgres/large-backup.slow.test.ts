@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
 import { eventually } from '../../support/wait-until.ts';
-import type { BackupPages } from '../../../src/service/backup/backup-pages.ts';
+import type { BackupPages } from '../../../src/actors/backup/backup-pages.ts';
 import {
   checkBackup,
-  readBackup,
   withBackupFile,
   writePagedBackup,
-} from '../../../src/service/backup/backup.ts';
+} from '../../../src/actors/backup/paged-backup.ts';
+import { readBackup } from '../../../src/service/backup/backup.ts';
 import { findFreePort } from '../../support/free-port.ts';
 import { account } from '../../support/postgres/account.ts';
 import { addOldKeys, copyActors } from '../../support/postgres/copy-actors.ts';

@@ -39,13 +39,13 @@ test('a suffix still distinguishes two classes of one name', async () => {
 test('every error class of the package that can reach an actor is known without a heap scan', async () => {
   jest.resetModules();
   const classes = await import('../../../src/actors/values/error-classes.ts');
-  const { toServiceDefinition } = await import('../../../src/service/service-definition.ts');
+  const { toServiceDefinition } = await import('../../../src/service/kinds.ts');
   const { createMachine } = await import('xstate');
-  toServiceDefinition(createMachine({}), 'order');
+  await toServiceDefinition(createMachine({}), 'order');
   const root = join(import.meta.dirname, '../../../src');
   // The PostgreSQL back end, the HTTP server, and the JetStream client handle their own errors.
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /^(node|replication|service(?!.(postgres|http|gossip.stream)\b))\b.*\.ts$/.test(file),
+    /^(node|replication|(actors|service)(?!.(postgres|http|gossip.stream)\b))\b.*\.ts$/.test(file),
   );
   const isKnown: Record<string, boolean> = {};
   for (const path of files.map((file) => join(root, file))) {

@@ -8,7 +8,7 @@ import echo from '../../../machines/echo/echo.ts';
 import { validateView } from '../../../src/harness/cluster/simulated-node/validate-view.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import { parseNodeArguments } from '../../../src/node/runtime/options/command-line.ts';
-import { toServiceDefinition } from '../../../src/service/service-definition.ts';
+import { toServiceDefinition } from '../../../src/service/kinds.ts';
 
 const order = createMachine({ id: 'order' });
 const service = { requests: {}, initial: 0, apply: {} };
@@ -35,8 +35,11 @@ it.each([
 const variables = { KEEP_ENDED: 'RETENTION', OTHERS: 'REMOTES', PATIENCE: 'LEADER_WAIT_TIMEOUT' };
 afterEach(() => Object.keys(variables).forEach((name) => delete process.env[`ACTORS_${name}`]));
 
-it.each(Object.entries(variables))('the variable ACTORS_%s is rejected', (removed, replacement) => {
-  process.env[`ACTORS_${removed}`] = '1';
-  const definition = toServiceDefinition(order, 'order')!;
-  expect(() => parseNodeArguments(definition, [], () => {})).toThrow(`to ACTORS_${replacement}.`);
-});
+it.each(Object.entries(variables))(
+  'the variable ACTORS_%s is rejected',
+  async (removed, replacement) => {
+    process.env[`ACTORS_${removed}`] = '1';
+    const definition = (await toServiceDefinition(order, 'order'))!;
+    expect(() => parseNodeArguments(definition, [], () => {})).toThrow(`to ACTORS_${replacement}.`);
+  },
+);

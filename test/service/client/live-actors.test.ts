@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { serve } from 'maelstate/service';
-import { LiveActorPoller } from '../../../src/service/client/live-actors.ts';
+import { LiveActorPoller } from '../../../src/actors/client/live-actors.ts';
 import { flushPromises } from '../../support/actors/actor-host-fixture.ts';
 import cart from '../../support/actors/cart.ts';
 import { waitUntil } from '../../support/wait-until.ts';

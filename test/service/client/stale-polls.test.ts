@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { createHttpTransport } from '../../../src/service/client/transports/http-transport.ts';
-import { createServiceApp } from '../../../src/service/http/service-app.ts';
+import { createActorApp } from '../../../src/actors/http/actor-app.ts';
 import { LocalRequests } from '../../../src/service/common/local-requests.ts';
 import { listen } from '../../../src/transport/http/listen.ts';
 
@@ -12,7 +12,7 @@ function startNode(node: string, isReady: boolean) {
   requests.open();
   const report = () => ({ ready: isReady }) as never;
   const access = { requests, report, metrics: async () => [], backup: () => undefined };
-  return listen(createServiceApp({ ...access, actors: 'cart' }).fetch, { port: 0 });
+  return listen(createActorApp({ ...access, actors: 'cart' }).fetch, { port: 0 });
 }
 
 test.each(['watch', 'latest'])(

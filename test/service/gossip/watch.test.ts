@@ -38,7 +38,10 @@ describe('watch', () => {
     const service = await start();
     const first = service.watch({ type: 'flags' }).next();
     await service.turn({ flag: 'dark', on: true });
-    expect(await Promise.race([first, 'pending'])).toEqual({ done: false, value: { flags: {} } });
+    expect(await Promise.race([first, nextTurn('pending')])).toEqual({
+      done: false,
+      value: { flags: {} },
+    });
   });
 
   it('gives a slow consumer only the latest reply', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { sendEvents } from '../../../src/service/http/event-stream.ts';
+import { sendEvents } from '../../../src/actors/http/event-stream.ts';
 
 async function* listEvents() {
   yield [{ id: 1, data: {} }];

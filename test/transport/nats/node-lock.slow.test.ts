@@ -9,6 +9,7 @@ import { toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { NatsTransport } from '../../../src/transport/nats/nats-transport.ts';
 import { requestNodeLock, NodeLock } from '../../../src/transport/nats/node-lock.ts';
 import { shutDown } from '../../../src/service/lifecycle/shutdown.ts';
+import { raftKind } from '../../../src/service/raft/raft-kind.ts';
 import { startBackend } from '../../../src/service/start-backend.ts';
 import { describeOnNats, NatsServer } from '../../support/nats/nats-server.ts';
 
@@ -128,12 +129,11 @@ describeOnNats('NodeLock', () => {
       on: { ping: { actions: () => received.push('ping') } },
     });
     const definition = toNodeDefinition(machine)!;
-    const starting = startBackend(definition, definition.create({}), {
-      id: 'n0',
-      nodes: ['n0'],
-      nats: url,
-      cluster,
-      log: (text) => log.push(text),
+    const starting = startBackend(raftKind, {
+      definition,
+      program: definition.create({}),
+      options: { id: 'n0', nodes: ['n0'], nats: url, cluster, log: (text) => log.push(text) },
+      formatOption: String,
     });
     const ended = starting.then((service) => service.ended);
     const waitForLog = (text: string) => waitUntil(() => log.join().includes(text), text);

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { createMachine, fromPromise, setup } from 'xstate';
 import { readChart } from '../../../src/node/statechart/chart.ts';
-import type { ConsoleActor } from '../../../src/service/http/console-data.ts';
+import type { ConsoleActor } from '../../../src/actors/http/console-data.ts';
 import { type FailureGroup, groupFailures } from '../../../src/web/console/data/group-failures.ts';
 import { parseSearchText, formatSearchText } from '../../../src/web/console/use-route.ts';
 import {

@@ -3,7 +3,7 @@ import { readPages } from './read-pages.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
 import { createBackup } from '../../../replication/raft/backup.ts';
 import type { ActorProgram } from '../../backend/actor-storage.ts';
-import type { BackupPage, BackupPages } from '../../../service/backup/backup-pages.ts';
+import type { BackupPage, BackupPages } from '../../backup/backup-pages.ts';
 import type { Backup } from '../../../service/backup/backup.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import type { Query } from '../connection/database.ts';
@@ -25,7 +25,7 @@ export async function startBackup(
   tables: Tables,
   program: ActorProgram,
   signal: AbortSignal,
-): Promise<Backup> {
+): Promise<Backup & { pages: BackupPages }> {
   // Passes pages from the transaction to the backup's reader, one at a time.
   let controller: TransformStreamDefaultController<BackupPage>;
   const { readable, writable } = new TransformStream<BackupPage, BackupPage>({

@@ -1,5 +1,5 @@
 import { KEYS_PER_GENERATION } from '../../store/idempotency-keys.ts';
-import type { BackupPage } from '../../../service/backup/backup-pages.ts';
+import type { BackupPage } from '../../backup/backup-pages.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
 import { getDataPrefix, getKeyGenerations, KEY_MAPS } from '../tables/rows.ts';

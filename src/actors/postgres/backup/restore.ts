@@ -1,10 +1,11 @@
-import type { NodeDefinition } from '../../../node/api/define-node.ts';
+import type { ActorsDefinition } from '../../../service/common/service-definition.ts';
 import type { Log } from '../../../node/api/log.ts';
 import { migrateLog } from '../../../node/storage/format.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { ActorProgram } from '../../backend/actor-storage.ts';
-import type { BackupPages } from '../../../service/backup/backup-pages.ts';
-import { type BackupContents, withBackupFile } from '../../../service/backup/backup.ts';
+import type { BackupPages } from '../../backup/backup-pages.ts';
+import { withBackupFile } from '../../backup/paged-backup.ts';
+import type { BackupContents } from '../../../service/backup/backup.ts';
 import { DatabaseError } from '../connection/database-error.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { checkShardCount, listShards } from '../tables/layout.ts';
@@ -26,7 +27,7 @@ const COLUMNS: Record<RowBatch['table'], string> = {
 };
 
 interface RestoreOptions {
-  definition: NodeDefinition;
+  definition: ActorsDefinition;
   program: ActorProgram;
   /** The number of shards that this process is configured with. */
   shardCount: number | undefined;
@@ -73,7 +74,7 @@ function importFile(file: string, tables: Tables, options: RestoreOptions, signa
 /** Returns the state in a backup's Raft snapshot. A large backup has further entries in its pages. */
 function decodeBackup(contents: BackupContents, { definition, program }: RestoreOptions) {
   const { store } = program.actorStorage;
-  const snapshot = definition.restore?.(migrateLog(contents, program.migrations));
+  const snapshot = definition.restore(migrateLog(contents, program.migrations));
   const { applied } = JSON.parse(JSON.stringify(snapshot)); // `store.restore` takes plain JSON.
   if (applied.versions.service > store.version)
     throw new UsageError('A newer release wrote it. Upgrade maelstate.');

@@ -2,11 +2,7 @@ import { splitIntoBatches } from '../../../replication/raft/state/estimate-json-
 import type { ActorStorage } from '../../backend/actor-storage.ts';
 import { KEYS_PER_GENERATION } from '../../store/idempotency-keys.ts';
 import type { PersistedActor } from '../../state/persisted-actor.ts';
-import {
-  type BackupPages,
-  type PagedMap,
-  parsePage,
-} from '../../../service/backup/backup-pages.ts';
+import { type BackupPages, type PagedMap, parsePage } from '../../backup/backup-pages.ts';
 import {
   ERASED_KEYS,
   RESIDENT_MAPS,

@@ -1,7 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
-import type { Backup } from '../../../service/backup/backup.ts';
-import { decodePages } from '../../../service/backup/backup-pages.ts';
+import type { PagedBackup } from '../../../actors/backup/paged-backup.ts';
+import { decodePages } from '../../../actors/backup/backup-pages.ts';
 import { SERVICE_PORT } from '../../../service/client/service-port.ts';
 import { parseJson } from '../../../node/wire/json/exact-json.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
@@ -51,9 +51,11 @@ export async function fetchFromNode(page: 'status', location: ServiceLocation): 
 }
 
 /** Like `fetchFromNode`. If the backup has pages, the caller must read or close them. */
-export async function fetchBackupFromNode(location: ServiceLocation): Promise<Backup | undefined> {
+export async function fetchBackupFromNode(
+  location: ServiceLocation,
+): Promise<PagedBackup | undefined> {
   const result = await fetchPage('backup', location);
-  return result && { ...(result.reply as Backup), pages: result.pages };
+  return result && { ...(result.reply as PagedBackup), pages: result.pages };
 }
 
 async function fetchPage(page: keyof typeof expectedFields, { address }: ServiceLocation) {

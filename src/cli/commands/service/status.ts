@@ -1,5 +1,5 @@
 import { completeReport, type NodeReport } from '../../../service/nats/node-report.ts';
-import type { ActorDetails, ActorHistory } from '../../../service/http/console-data.ts';
+import type { ActorDetails, ActorHistory } from '../../../actors/http/console-data.ts';
 import {
   describeActor,
   describeActors,

@@ -1,4 +1,4 @@
-import type { ConsoleData, ConsoleActor } from '../../../service/http/console-data.ts';
+import type { ConsoleData, ConsoleActor } from '../../../actors/http/console-data.ts';
 import { formatStateValue } from '../../../node/statechart/state-value.ts';
 import { buildActorUrl, usePolling } from '../data/api.ts';
 import { formatRouteLink, getListParams, type ConsoleRoute } from '../use-route.ts';

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { flattenChartStates } from '../../../node/statechart/chart.ts';
-import type { ConsoleData } from '../../../service/http/console-data.ts';
+import type { ConsoleData } from '../../../actors/http/console-data.ts';
 import { buildActorUrl, fetchServiceJson } from '../data/api.ts';
 import {
   formatRouteLink,

@@ -3,7 +3,7 @@ import type {
   ConsoleData,
   HistoryEntry,
   UndeliveredEvent,
-} from '../../../service/http/console-data.ts';
+} from '../../../actors/http/console-data.ts';
 import { postServiceRequest } from '../data/api.ts';
 import { formatRouteLink } from '../use-route.ts';
 import { formatTimeSpan } from '../format.ts';

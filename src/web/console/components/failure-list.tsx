@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { formatCountedNoun, formatWordList } from '../../../harness/utils/format.ts';
 import { formatStateValue } from '../../../node/statechart/state-value.ts';
-import type { ConsoleActor, ConsoleData } from '../../../service/http/console-data.ts';
+import type { ConsoleActor, ConsoleData } from '../../../actors/http/console-data.ts';
 import { type ActorListResponse, ActorRows } from './actor-list.tsx';
 import { type FailureGroup, groupFailures } from '../data/group-failures.ts';
 import { buildActorUrl, fetchServiceJson, type PollResult, usePolling } from '../data/api.ts';

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { CLIENT_HEADER, NUMBER_HEADER } from '../../../service/http/console-data.ts';
+import { CLIENT_HEADER, NUMBER_HEADER } from '../../../actors/http/console-data.ts';
 
 /** Minimum delay between polls, in milliseconds. */
 const MIN_POLL_INTERVAL_MS = 1000;

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../harness/utils/group-by.ts';
-import type { ConsoleActor } from '../../../service/http/console-data.ts';
+import type { ConsoleActor } from '../../../actors/http/console-data.ts';
 
 /** Failed actors whose error messages are equal or match the same pattern. */
 export interface FailureGroup {

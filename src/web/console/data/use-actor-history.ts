@@ -5,7 +5,7 @@ import type {
   ActorDetails,
   ActorHistory,
   HistoryEntry,
-} from '../../../service/http/console-data.ts';
+} from '../../../actors/http/console-data.ts';
 import { Recording } from '../../inspect/recording/recording.ts';
 import { formatEventType } from '../../inspect/records/event-labels.ts';
 import { formatLocalTime } from '../../shared/format.ts';

@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks';
-import type { ConsoleActor } from '../../../service/http/console-data.ts';
+import type { ConsoleActor } from '../../../actors/http/console-data.ts';
 import { buildActorUrl, sendActorMutation, RequestRejectedError } from './api.ts';
 
 /** The progress or result of retrying a group of failed actors. */

@@ -6,7 +6,7 @@ import type {
   ActorDetails,
   ConsoleData,
   UndeliveredEvent,
-} from '../../../service/http/console-data.ts';
+} from '../../../actors/http/console-data.ts';
 import { StatechartViewer } from '../../shared/statechart/statechart-viewer.tsx';
 import type { ChartNotes } from '../../shared/statechart/chart-notes.ts';
 import { ActorList, StatusBadge } from '../components/actor-list.tsx';

@@ -1,9 +1,5 @@
 import { useState } from 'preact/hooks';
-import type {
-  ActorDetails,
-  ConsoleData,
-  HistoryEntry,
-} from '../../../service/http/console-data.ts';
+import type { ActorDetails, ConsoleData, HistoryEntry } from '../../../actors/http/console-data.ts';
 import { EventsView } from '../../inspect/records/events-view.tsx';
 import { emptyRecordFilters, useFilteredPositions } from '../../inspect/records/filters.ts';
 import { JsonText } from '../../shared/context/json-text.tsx';

@@ -30,7 +30,7 @@ const BUNDLE_SCRIPT = `
 
 /** The monitor of event loop stalls would only slow the simulation down. */
 const WITHOUT_STALL_MONITOR = [
-  /setInterval\(\(\) => setImmediate\(checkForStall\), \w+\)/,
+  /setInterval\(\(\) => setImmediate\(checkForStall\), [\w$]+\)/,
   'setInterval(() => {}, 1e9)',
 ] as const;
 

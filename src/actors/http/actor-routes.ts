@@ -4,10 +4,14 @@ import { createBodyValidator } from '../../node/api/shape.ts';
 import { markNumbers, parseJson } from '../../node/wire/json/exact-json.ts';
 import { Json } from '../../node/wire/json/json-value.ts';
 import type { Body } from '../../node/wire/message.ts';
-import { type RespondToRequest, type SendNodeRequest, toHttpResponse } from './responses.ts';
+import {
+  type RespondToRequest,
+  type SendNodeRequest,
+  toHttpResponse,
+} from '../../service/http/responses.ts';
 import { sendEvents } from './event-stream.ts';
-import { CLIENT_HEADER } from '../common/headers.ts';
-import { followActor } from '../../actors/api/follow-actor.ts';
+import { CLIENT_HEADER } from '../../service/common/headers.ts';
+import { followActor } from '../api/follow-actor.ts';
 
 /** Maps each HTTP method to a request type and to the request field that receives the HTTP body. */
 const REQUESTS_BY_METHOD = new Map([

@@ -16,9 +16,9 @@ import {
   LONG_POLL_MS,
   type LatestChanges,
   MAX_POLLED_ACTORS,
-} from '../../actors/api/follow-actor.ts';
-import { sleep } from '../common/sleep.ts';
-import { DeniedActorsError } from './transports/client-transport.ts';
+} from '../api/follow-actor.ts';
+import { sleep } from '../../service/common/sleep.ts';
+import { DeniedActorsError } from '../../service/client/transports/client-transport.ts';
 
 /** The type of a value after the service serializes it as JSON. */
 export type AsJson<T> = T extends string | number | boolean | null

@@ -1,18 +1,25 @@
+// The `maelstate/client` entry point.
 import type { AnyStateMachine } from 'xstate';
-import type { ActorChange, ActorClient, ActorState, ListedActor } from './actor-client.ts';
-import { ServiceClient, type ClientOptions } from './service-client.ts';
+import {
+  type ActorChange,
+  type ActorClient,
+  type ActorState,
+  createActorClient,
+  type ListedActor,
+} from './actors/client/actor-client.ts';
+import { ServiceClient, type ClientOptions } from './service/client/service-client.ts';
 import {
   type AskedService,
   type Client,
   createTypedClient,
   type RequestSpecs,
-} from './create-client.ts';
+} from './service/client/create-client.ts';
 
 export type { AskedService, Client };
-export type { Migrate, MigrationSteps, Renamed, Samples } from '../../actors/api/machine-module.ts';
-export { actorRef, type RefTo } from '../../actors/api/reference.ts';
-export type { Undelivered } from '../../actors/api/undelivered-event.ts';
-export type { LiveActor, LiveSnapshot } from './live-actors.ts';
+export type { Migrate, MigrationSteps, Renamed, Samples } from './actors/api/machine-module.ts';
+export { actorRef, type RefTo } from './actors/api/reference.ts';
+export type { Undelivered } from './actors/api/undelivered-event.ts';
+export type { LiveActor, LiveSnapshot } from './actors/client/live-actors.ts';
 export type { ActorChange, ActorClient, ActorState, ClientOptions, ListedActor };
 
 /**
@@ -53,8 +60,8 @@ export async function connect(
   service: string | object,
   options: ClientOptions = {},
 ): Promise<unknown> {
-  return createTypedClient(
-    service as string | AskedService<RequestSpecs>,
-    await ServiceClient.connect(options),
-  );
+  const client = await ServiceClient.connect(options);
+  return typeof service === 'string'
+    ? createActorClient(service, client)
+    : createTypedClient(service as AskedService<RequestSpecs>, client);
 }

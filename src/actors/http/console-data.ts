@@ -1,16 +1,16 @@
 import type { PageChart } from '../../diagram/page-chart.ts';
-import type { ActorDetails } from '../../actors/api/follow-actor.ts';
-import type { MachineDescription } from '../../actors/queries/describe-machine.ts';
+import type { ActorDetails } from '../api/follow-actor.ts';
+import type { MachineDescription } from '../queries/describe-machine.ts';
 
-export { CLIENT_HEADER, NUMBER_HEADER } from '../common/headers.ts';
-export type { Traffic } from '../../actors/queries/traffic.ts';
-export type { ActorCounts } from '../../actors/queries/count-actors.ts';
+export { CLIENT_HEADER, NUMBER_HEADER } from '../../service/common/headers.ts';
+export type { Traffic } from '../queries/traffic.ts';
+export type { ActorCounts } from '../queries/count-actors.ts';
 export type {
   ActorDetails,
   ActorHistory,
   HistoryEntry,
   UndeliveredEvent,
-} from '../../actors/api/follow-actor.ts';
+} from '../api/follow-actor.ts';
 
 /** The data embedded in the HTML of the web console. */
 export interface ConsoleData extends MachineDescription {

@@ -4,18 +4,18 @@ import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
 import { createBodyValidator } from '../../node/api/shape.ts';
 import { Json } from '../../node/wire/json/json-value.ts';
 import type { Body } from '../../node/wire/message.ts';
-import { LONG_POLL_MS } from '../../actors/api/follow-actor.ts';
-import { createReplyAddress } from '../../actors/requests/reply-address.ts';
+import { LONG_POLL_MS } from '../api/follow-actor.ts';
+import { createReplyAddress } from '../requests/reply-address.ts';
 import {
   getRequestActorIds,
   isActorRequestType,
   isUserRequest,
   removeUndeclaredFields,
-} from '../../actors/requests/request-audiences.ts';
-import { decodePayload, type PayloadFields } from '../../actors/values/serialization.ts';
-import { checkPackedValues } from '../../actors/requests/validate-request.ts';
-import type { ClientRequestId, LocalRequests } from '../common/local-requests.ts';
-import type { AccessCheck, AuthorizeRequest } from './authorize.ts';
+} from '../requests/request-audiences.ts';
+import { decodePayload, type PayloadFields } from '../values/serialization.ts';
+import { checkPackedValues } from '../requests/validate-request.ts';
+import type { ClientRequestId, LocalRequests } from '../../service/common/local-requests.ts';
+import type { AccessCheck, AuthorizeRequest } from '../../service/http/authorize.ts';
 
 /**
  * Passes an HTTP caller's request to an actor service, and returns the response. Every route uses

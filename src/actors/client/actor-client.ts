@@ -19,13 +19,13 @@ import {
   LONG_POLL_MS,
   type WatchResponse,
   type UndeliveredEvent,
-} from '../../actors/api/follow-actor.ts';
-import { encodePayload } from '../../actors/values/serialization.ts';
-import { withAnySignal } from '../common/any-signal.ts';
-import type { ServiceClient } from './service-client.ts';
+} from '../api/follow-actor.ts';
+import { encodePayload } from '../values/serialization.ts';
+import { withAnySignal } from '../../service/common/any-signal.ts';
+import type { ServiceClient } from '../../service/client/service-client.ts';
 import { type AsJson, type LiveActor, LiveActorPoller } from './live-actors.ts';
-import { generateKey } from '../common/unique-id.ts';
-import { raceWithAbort } from '../common/sleep.ts';
+import { generateKey } from '../../service/common/unique-id.ts';
+import { raceWithAbort } from '../../service/common/sleep.ts';
 
 /** Page sizes for `list()`. Pages that include contexts are smaller. */
 const PAGE_SIZE = 1000;

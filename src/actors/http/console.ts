@@ -3,8 +3,8 @@ import type { Hono } from 'hono';
 import type { PageChart } from '../../diagram/page-chart.ts';
 import { escapeHtml, PAGE_HEADERS, renderStaticPage } from '../../transport/http/static-page.ts';
 import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
-import type { MachineDescription } from '../../actors/queries/describe-machine.ts';
-import type { SendNodeRequest } from './responses.ts';
+import type { MachineDescription } from '../queries/describe-machine.ts';
+import type { SendNodeRequest } from '../../service/http/responses.ts';
 import type { ConsoleData } from './console-data.ts';
 
 /** Attribution required by the licenses of the bundled dependencies. */
