@@ -47,11 +47,7 @@ export async function sendActorRequest(
   return requests.ask(body, { ...requestId, client: createReplyAddress(requestId.client) });
 }
 
-/**
- * Returns whether a request with an `id` covers the events of a deleted actor, which need service-wide
- * access. An owner that doesn't know `omitsOrphans` reports none, so it never gets a `drop` with that
- * field, which it would reject.
- */
+/** Returns whether a request with an `id` covers the events of a deleted actor, which need service-wide access. */
 async function selectsOrphans(requests: LocalRequests, { type, id }: Body): Promise<boolean> {
   if (type !== 'undelivered' && type !== 'resend' && type !== 'drop') return false;
   const query = { type: 'undelivered', id, omitsOrphans: true, limit: 1 };

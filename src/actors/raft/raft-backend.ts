@@ -33,12 +33,6 @@ import { sleep } from '../../service/common/sleep.ts';
  */
 export const STORE_REQUEST_TYPES = ['claim', 'keep', 'run', 'look', 'forget'] as const;
 
-/**
- * Delay between attempts to register the machine version while the cluster's store version
- * doesn't support that.
- */
-const REGISTER_RETRY_MS = 1000;
-
 interface AppliedStoreEntry extends Omit<AppliedEvent, 'command'> {
   /** Absent if the state was installed from a Raft snapshot. */
   command?: {
@@ -225,18 +219,8 @@ export class RaftBackend implements Sidecar, ActorStore {
   async #registerMachineVersion(token: number): Promise<void> {
     const charts = this.state?.charts;
     if (charts && isCurrentMachineVersion(charts, this.#machineVersion)) return;
-    try {
-      for (const version of listVersionsToRegister(charts, this.#machineVersion))
-        await this.commit('run', { token, ...version });
-    } catch (error) {
-      if (charts || !isRpcError(error)) throw error;
-      // Some nodes run a release that can't store machine versions. Run the actors anyway, and
-      // retry until those nodes are upgraded.
-      setTimeout(
-        () => this.#handler.session?.token === token && void this.#registerMachineVersion(token),
-        REGISTER_RETRY_MS,
-      );
-    }
+    for (const version of listVersionsToRegister(charts, this.#machineVersion))
+      await this.commit('run', { token, ...version });
   }
 
   #startActors(token: number): void {

@@ -1,4 +1,4 @@
-import { completeReport, type NodeReport } from '../../../service/nats/node-report.ts';
+import type { NodeReport } from '../../../service/nats/node-report.ts';
 import type { ActorDetails, ActorHistory } from '../../../actors/http/console-data.ts';
 import {
   describeActor,
@@ -37,7 +37,7 @@ export async function runStatusCommand(location: ServiceLocation, actor?: string
   const { nats, cluster } = location;
   const reports = nats
     ? await withNatsWire(nats, cluster, 'status', (wire) => fetchClusterReports(wire, nats))
-    : [completeReport((await fetchFromNode('status', location)) as NodeReport)];
+    : [(await fetchFromNode('status', location)) as NodeReport];
   process.stdout.write(`${formatNodeTable(reports, nats === undefined ? '?' : 'unreachable')}\n`);
   for (const { service } of reports) {
     for (const problem of [service?.conflict, service?.full]) {
