@@ -18,7 +18,7 @@ function collectStaticImports(
   return loaded;
 }
 
-test.each(['dist/lab.js', 'dist/client.js', 'dist/raft.js', 'dist/gossip.js', 'bin/locks'])(
+test.each(['dist/maelstate.js', 'dist/client.js', 'dist/raft.js', 'dist/gossip.js', 'bin/locks'])(
   '%s does not import the NATS library statically',
   (file) => {
     const isLibrary = (text: string) => text.includes('node_modules/@nats-io/');

@@ -2,7 +2,7 @@
 const FRAME = /^\s+at (?:async )?(?:.*? \((?<named>.+):\d+\)|(?<bare>.+):\d+)(?: \{)?$/;
 
 /** Matches the files that can contain this module: its source, and the chunks of the package. */
-const OWN_FILE = /^(.*\/)(?:src\/node\/wire\/|dist\/(?:shared\/|for-bundles\/|lab-))[^/]+$/;
+const OWN_FILE = /^(.*\/)(?:src\/node\/wire\/|dist\/(?:shared\/|for-bundles\/|maelstate-))[^/]+$/;
 
 /** Matches locations in Node.js, in installed packages, in evaluated code, and in web pages. */
 const FOREIGN_LOCATION =
