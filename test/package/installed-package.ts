@@ -6,6 +6,9 @@ import { createOncePerRun } from '../support/run-cache.ts';
 
 const root = join(import.meta.dirname, '../..');
 
+/** The tools that tests run the package under. One list lets those tests share an installation. */
+export const TOOLS = ['jest@30.5.2', 'vitest@3', 'vite@7', 'pino@10', 'tsx@4', 'esbuild@0'];
+
 function pack(folder: string): void {
   // Skip `prepack`, which would rebuild `dist` while other tests are using it.
   const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder];
@@ -29,7 +32,7 @@ export function installPackage(...flags: string[]): string {
   const args = ['install', '--prefer-offline', '--no-audit', '--loglevel=error', ...flags];
   const install = (cwd: string) => execFileSync('npm', [...args, packPackage(cwd)], { cwd });
   const folder = mkdtempSync(join(tmpdir(), 'package-'));
-  if (flags.length > 0) install(folder);
-  else execFileSync('cp', ['-a', `${createOncePerRun('installation', install)}/.`, folder]);
+  const name = ['installation', ...flags].join('-');
+  execFileSync('cp', ['-a', `${createOncePerRun(name, install)}/.`, folder]);
   return folder;
 }

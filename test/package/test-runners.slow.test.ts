@@ -6,9 +6,9 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { testRunners } from '../../src/cli/commands/nodes/test-runners.ts';
 import { parseCodeBlocks, readPage } from '../support/markdown.ts';
 import { some } from '../support/runs.ts';
-import { installPackage } from './installed-package.ts';
+import { installPackage, TOOLS } from './installed-package.ts';
 
-const folder = installPackage('jest@30.5.2', 'vitest@3', 'vite@7', 'pino@10');
+const folder = installPackage(...TOOLS);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const write = (name: string, text: string) => writeFileSync(join(folder, name), text);

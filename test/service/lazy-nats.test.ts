@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 
@@ -26,3 +26,11 @@ test.each(['dist/maelstate.js', 'dist/client.js', 'dist/raft.js', 'dist/gossip.j
     expect([...loaded].filter(([, text]) => isLibrary(text)).map(([name]) => name)).toEqual([]);
   },
 );
+
+// tsx replaces the result of such an import with its default export.
+test('no built file imports a bundled CommonJS module dynamically', () => {
+  const files = readdirSync(join(root, 'dist'), { recursive: true, encoding: 'utf8' });
+  const hasImport = (file: string) =>
+    /\bimport\([^)]*\)\.then\(.*__toESM/.test(readFileSync(join(root, 'dist', file), 'utf8'));
+  expect(files.filter((file) => file.endsWith('.js') && hasImport(file))).toEqual([]);
+});
