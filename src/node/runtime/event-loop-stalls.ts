@@ -9,7 +9,7 @@ import { type TaskTiming, startTaskTiming } from './host/task-timing.ts';
  */
 
 const STALL_THRESHOLD_MS = 300;
-const INTERVAL_MS = 100;
+const STALL_CHECK_MS = 100;
 
 /**
  * Logs a warning whenever the event loop stalls for 300 ms or more.
@@ -28,7 +28,7 @@ export function monitorEventLoopStalls(name: string, log: Log): () => void {
   gcObserver.observe({ entryTypes: ['gc'] });
   const checkForStall = () => {
     const now = performance.now();
-    const ms = now - lastCheckAt - INTERVAL_MS;
+    const ms = now - lastCheckAt - STALL_CHECK_MS;
     const longest = takeSlowestTask();
     if (ms >= STALL_THRESHOLD_MS) {
       const { user, system } = process.cpuUsage(cpu);
@@ -40,7 +40,7 @@ export function monitorEventLoopStalls(name: string, log: Log): () => void {
     gcMs = 0;
   };
   // `setImmediate` lets the observer deliver pending GC entries before the check runs.
-  const timer = setInterval(() => setImmediate(checkForStall), INTERVAL_MS).unref();
+  const timer = setInterval(() => setImmediate(checkForStall), STALL_CHECK_MS).unref();
   return () => {
     clearInterval(timer);
     gcObserver.disconnect();
