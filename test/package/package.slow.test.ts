@@ -131,7 +131,7 @@ describe('the installed package', () => {
     const sources = packagedFiles.filter((file) => /\.tsx?$/.test(file) && !file.endsWith('.d.ts'));
     expect(sources).toContain('src/replication/raft/machine.ts');
     const isShipped =
-      /^(dist\/templates|machines|test\/examples|src\/replication|src\/service\/actors\/store)\//;
+      /^(dist\/templates|machines|test\/examples|src\/replication|src\/actors\/store)\//;
     // The docs link to a few more source files.
     const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
     expect(sources.filter((file) => !isShipped.test(file) && !files.includes(file))).toEqual([]);
