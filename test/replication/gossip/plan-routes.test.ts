@@ -1,6 +1,8 @@
 import { expect, it } from '@jest/globals';
+import fc from 'fast-check';
 import {
   createPeer,
+  keepsRoutes,
   type Peer,
   planRoutes,
 } from '../../../src/replication/gossip/routing/plan-routes.ts';
@@ -55,4 +57,32 @@ it.each<[string, Peer[], { hub?: string; links: string; unreached?: string }]>([
     links: routes.peers.map(({ id }) => id).join(' '),
     unreached: routes.unreached.join(' '),
   }).toEqual({ unreached: '', ...expected });
+});
+
+it('a change that keepsRoutes accepts leaves the result of the routing rule as it is', () => {
+  const ids = ['n0', 'n1', 'n2', 'n3', 'n4'];
+  const anyId = fc.constantFrom(...ids);
+  const anyPeer = fc.record({
+    id: anyId,
+    status: fc.constantFrom('untested', 'responding', 'lost'),
+    peerWantsLink: fc.boolean(),
+    hasSuspected: fc.constantFrom(undefined, undefined, true),
+    unreached: fc.subarray(ids),
+  });
+  const anyPeers = fc.uniqueArray(anyPeer, { selector: ({ id }) => id });
+  let accepted = 0;
+  const property = fc.property(anyId, anyPeers, anyPeer, (nodeId, peers, change) => {
+    const others = peers.filter(({ id }) => id !== nodeId);
+    const initial = others.map((peer) => ({ ...createPeer(peer.id), ...peer }) as Peer);
+    // The first plan can drop a peer whose status it has used.
+    const routes = planRoutes(nodeId, ids, planRoutes(nodeId, ids, initial).peers);
+    const before = routes.peers.find(({ id }) => id === change.id);
+    const after = { ...(before ?? createPeer(change.id)), ...change } as Peer;
+    if (after.id === nodeId || !keepsRoutes(nodeId, routes, before, after)) return;
+    accepted++;
+    const changed = [...new Map([...routes.peers, after].map((peer) => [peer.id, peer])).values()];
+    expect(planRoutes(nodeId, ids, changed)).toEqual({ ...routes, peers: changed });
+  });
+  fc.assert(property, { numRuns: 10_000, seed: 1 });
+  expect(accepted).toBeGreaterThan(300);
 });
