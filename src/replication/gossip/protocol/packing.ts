@@ -94,8 +94,7 @@ export function pack(
 
   // A sync request repeats the table, so the peer can read it whatever was lost.
   const first = body.ask ? 0 : peerRows;
-  if (first < table.origins.length)
-    packed.rows = table.origins.slice(first).map((origin, n) => formatRow(first + n, origin));
+  if (first < table.origins.length) packed.rows = table.formatRows(first);
   return {
     packed,
     packing: {
@@ -156,12 +155,23 @@ function isSortable(entries: Entry[]): entries is Entry<number>[] {
 
 /** Adds a version vector to `packed`. Returns its count for each row. */
 function packVersion(packed: PackedBody, version: VersionVector, table: OriginTable): number[] {
-  const counts = table.origins.map((origin) => version[origin] ?? 0);
-  const others = Object.entries(version).filter(([origin]) => table.findRow(origin) === undefined);
-  packed.counts = formatCounts(counts);
-  packed.has = Object.fromEntries(others);
-  return counts;
+  let known = packedVersions.get(version);
+  if (known?.table !== table) {
+    const counts = table.origins.map((origin) => version[origin] ?? 0);
+    const others = Object.keys(version).filter((origin) => table.findRow(origin) === undefined);
+    const has = Object.fromEntries(others.map((origin) => [origin, version[origin]!]));
+    packedVersions.set(version, (known = { table, counts, text: formatCounts(counts), has }));
+  }
+  packed.counts = known.text;
+  packed.has = known.has;
+  return known.counts;
 }
+
+/** A new hub sends the same version vector to all of its followers. */
+const packedVersions = new WeakMap<
+  VersionVector,
+  { table: OriginTable; counts: number[]; text: string; has: VersionVector }
+>();
 
 /** Reverses `pack`. Also returns the dictionary for the peer's next message. */
 export function unpack(
@@ -221,7 +231,10 @@ function toRanges(ids: readonly EntryId[], values: Json[], { origins }: OriginTa
 }
 
 function unpackVersion(others: VersionVector | undefined, counts: number[], table: OriginTable) {
-  const version = { ...others };
-  for (const [row, count] of counts.entries()) if (count > 0) version[table.origins[row]!] = count;
+  // Without a prototype, V8 doesn't create a hidden class for each origin that is added.
+  const version: Record<string, number> = Object.create(null);
+  for (const origin in others) version[origin] = others[origin]!;
+  for (let row = 0; row < counts.length; row++)
+    if (counts[row]! > 0) version[table.origins[row]!] = counts[row]!;
   return version;
 }
