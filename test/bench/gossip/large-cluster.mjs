@@ -44,13 +44,22 @@ function measureCluster(nodeCount) {
     throw new Error(`${nodeCount} nodes did not converge`);
   // As in challenge 3d, each write stands for two operations: itself and a read.
   const perOperation = (field) => sum(cluster.hosts.map((host) => host[field])) / (2 * writes);
-  return {
+  const steady = {
     messages: perOperation('receivedMessages'),
     bytes: perOperation('receivedBytes'),
     startMs,
     hubMs: cpuMs[0] / SECONDS,
     followerMs: median(cpuMs.slice(1, 10)) / SECONDS,
   };
+
+  // The followers miss the hub's next acknowledgment, and n1 takes over.
+  cpuMs.fill(0);
+  cluster.stop(0);
+  cluster.ask(2, { type: 'add', element: writes });
+  const hasConverged = (_, node) => node === 0 || cluster.getStatus(node).entries > writes;
+  while (!cluster.ids.every(hasConverged)) cluster.run(100);
+  cluster.run(1000);
+  return { ...steady, failoverMs: cpuMs[1] };
 }
 
 measureCluster(25); // Lets V8 optimize the code.

@@ -11,6 +11,7 @@ const { default: gSet } = await import('../../../machines/g-set/g-set.ts');
 
 const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 3);
 const CONTROL = process.env.BENCH_CONTROL;
+const CPU_FIELDS = ['startMs', 'failoverMs', 'hubMs'];
 const BACKLOG = { entries: 2500, entryBytes: 10_000 };
 
 async function measureCluster(nodeCount) {
@@ -24,9 +25,10 @@ async function measureCluster(nodeCount) {
     own[0].messages.toFixed(2),
     own[0].bytes.toFixed(0),
     `${median(list('startMs')).toFixed(0)} ms`,
+    `${median(list('failoverMs')).toFixed(0)} ms`,
     `${median(list('hubMs')).toFixed(0)} ms`,
     (median(list('hubMs')) / median(list('followerMs'))).toFixed(0),
-    ...(control ? [formatRatio(list('hubMs'), list('hubMs', control))] : []),
+    ...(control ? CPU_FIELDS.map((field) => formatRatio(list(field), list(field, control))) : []),
   ];
 }
 
@@ -53,8 +55,13 @@ function measureBacklog(megabitsPerSecond) {
   ];
 }
 
-const hubColumns = ["hub's CPU time to start", 'per second', 'relative to a follower'];
-if (CONTROL) hubColumns.push('control = 1');
+const hubColumns = [
+  "hub's CPU time to start",
+  'to take over',
+  'per second',
+  'relative to a follower',
+];
+if (CONTROL) hubColumns.push('start, control = 1', 'failover', 'per second');
 const rows = [['nodes', 'messages/op', 'bytes/op', ...hubColumns]];
 for (const nodeCount of [25, 200, 1000]) rows.push(await measureCluster(nodeCount));
 printTable(rows);
