@@ -6,7 +6,7 @@ import {
   type EntryRange,
   type ReplicatedLog,
 } from '../../../replication/gossip/crdts/replicated-log.ts';
-import { MAX_HISTORY_MS } from '../../../replication/gossip/storage/map-storage.ts';
+import { MAX_HISTORY_MS } from '../../../replication/gossip/map/map-storage.ts';
 import { encodeMessage, encodeParts } from './format.ts';
 import type { JetStream } from './jetstream.ts';
 import {

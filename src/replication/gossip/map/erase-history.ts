@@ -1,8 +1,9 @@
 import { getOldestMs } from '../crdts/map-entries.ts';
 import type { MapLog } from '../crdts/replicated-values.ts';
-import type { Update } from '../storage/log-storage.ts';
-import { eraseThrough, isMapStorage, MAX_HISTORY_MS } from '../storage/map-storage.ts';
-import { type Enqueue, getLinkId, type GossipContext, type HistoryCheck } from './context.ts';
+import { eraseThrough, MAX_HISTORY_MS } from './map-storage.ts';
+import { assignChanges, type Enqueue, getLinkId } from '../machine/context.ts';
+import { applyUpdate } from '../machine/apply-update.ts';
+import type { HistoryCheck, MapContext } from './map-context.ts';
 
 /*
  * A deleted, replaced, or expired value remains in a map's entries, which a service therefore replaces
@@ -30,43 +31,41 @@ function scheduleCheck(
   enqueue: Enqueue,
 ): void {
   const { replaced } = log.values.weights;
-  enqueue.assign({ nextCheck: { ...check, version: log.version(), replaced } });
+  assignChanges(enqueue, { map: { nextCheck: { ...check, version: log.version(), replaced } } });
   enqueue.raise({ type: 'history.aged' }, { id: 'history.aged', delay });
 }
 
+const erasesHistory = ({ mode, map }: MapContext) => mode.erasesHistory && map.generations;
+
 /** Starts the checks if an update leaves a service's map with something to erase. */
 export function watchHistory(
-  context: GossipContext,
-  changes: Partial<GossipContext>,
+  context: MapContext,
+  changes: Partial<MapContext>,
   enqueue: Enqueue,
 ): void {
-  if (context.nextCheck || !context.mode.erasesHistory || !isMapStorage(context)) return;
-  const { erasedWeight = context.erasedWeight ?? 0, staged } = changes;
-  const log = (changes.latestLog ?? context.latestLog) as MapLog;
+  if (context.map.nextCheck || !erasesHistory(context)) return;
+  const { erasedWeight = context.map.erasedWeight ?? 0, staged } = changes.map ?? {};
+  const log = changes.latestLog ?? context.latestLog;
   if (log.values.weights.replaced <= erasedWeight && !staged) return;
   const dueAt = context.now() + MAX_HISTORY_MS;
   scheduleCheck(log, { dueAt, followsErasure: false }, FIRST_CHECK_MS, enqueue);
 }
 
-/** Returns the update that erases overdue values at the start, before any peer can get them. */
-export function eraseRestoredHistory(context: GossipContext): Update<GossipContext> | undefined {
-  if (!context.mode.erasesHistory || !isMapStorage(context)) return undefined;
-  const { now, wallClock = now, owesSnapshot } = context;
-  const log: MapLog = context.latestLog;
+/** Erases overdue values at the start, before any peer can get them. */
+export function eraseRestoredHistory(context: MapContext, enqueue: Enqueue): void {
+  if (!erasesHistory(context)) return;
+  const { now, wallClock = now, latestLog: log } = context;
   const { replaced } = log.values.weights;
   if (replaced > 0 && hasOverdueEntries(log, wallClock()))
-    return eraseThrough(context, log.version(), replaced);
-  return owesSnapshot ? eraseThrough(context, {}, 0) : undefined;
+    applyUpdate(context, eraseThrough(context, log.version(), replaced), enqueue);
+  else if (context.map.owesSnapshot) applyUpdate(context, eraseThrough(context, {}, 0), enqueue);
 }
 
-/** Handles the timer. Returns the update that erases the history, if that is due. */
-export function checkHistory(
-  context: GossipContext,
-  enqueue: Enqueue,
-): Update<GossipContext> | undefined {
-  const { nextCheck: check, erasedWeight = 0, staged, now, wallClock = now } = context;
-  if (!check || !isMapStorage(context)) return undefined;
-  const log: MapLog = context.latestLog;
+/** Handles the timer, and erases the history if that is due. */
+export function checkHistory(context: MapContext, enqueue: Enqueue): void {
+  const { now, wallClock = now, latestLog: log } = context;
+  const { nextCheck: check, erasedWeight = 0, staged } = context.map;
+  if (!check) return;
   // By now, the synced log has dropped the entries too, so no link takes a new backlog from them.
   if (check.followsErasure) {
     enqueue.assign({ sentLog: context.log });
@@ -74,13 +73,13 @@ export function checkHistory(
       enqueue.sendTo(getLinkId(id), { type: 'log.changed', log: context.log, isErased: true });
   }
   const isAbandoned = staged?.entries && now() - staged.progressedAt >= CHECK_INTERVAL_MS;
-  if (isAbandoned) enqueue.assign({ staged: undefined });
+  if (isAbandoned) assignChanges(enqueue, { map: { staged: undefined } });
 
   const isDue =
     check.replaced > erasedWeight && (now() >= check.dueAt || hasOverdueEntries(log, wallClock()));
   const dueAt = isDue ? now() + MAX_HISTORY_MS : check.dueAt;
   if (log.values.weights.replaced <= erasedWeight && !staged)
-    enqueue.assign({ nextCheck: undefined });
+    assignChanges(enqueue, { map: { nextCheck: undefined } });
   else scheduleCheck(log, { dueAt, followsErasure: isDue }, CHECK_INTERVAL_MS, enqueue);
-  return isDue ? eraseThrough(context, check.version, check.replaced) : undefined;
+  if (isDue) applyUpdate(context, eraseThrough(context, check.version, check.replaced), enqueue);
 }

@@ -1,11 +1,19 @@
 import type { NodeInput, RequestEvent } from 'maelstate';
 import { mergeMapState, type ParsedState } from '../crdts/map-state.ts';
-import type { EntryRange, Origin, ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
-import { expires, type MapLog, raiseToClock, usesClock } from '../crdts/replicated-values.ts';
+import type { EntryRange, ReplicatedLog, VersionVector } from '../crdts/replicated-log.ts';
+import {
+  dropsHistory,
+  expires,
+  type MapLog,
+  raiseToClock,
+  type ReplicatedValue,
+} from '../crdts/replicated-values.ts';
 import { advanceGenerations, type Generations, startGeneration } from './generations.ts';
-import { getLogLimit } from './log-limit.ts';
-import { type LogStorage, type Update, writeRanges } from './log-storage.ts';
-import { readStoredLog, toSnapshot } from './snapshot.ts';
+import { getLogLimit } from '../storage/log-limit.ts';
+import { type Update, writeRanges } from '../storage/log-storage.ts';
+import { readStoredLog, toSnapshot } from '../storage/snapshot.ts';
+import type { Addition } from '../storage/storage-state.ts';
+import type { MapContext, MapFields } from './map-context.ts';
 
 /** The age at which a service erases entries. The rest of the hour is for timers and slow disks. */
 export const MAX_HISTORY_MS = 50 * 60_000;
@@ -16,32 +24,17 @@ const FORGET_STEP_BYTES = 500_000;
 /** How many of a log's rows of origins a restart copies for each stored range. */
 const MAX_ROWS_PER_RANGE = 100;
 
-/** The additional storage state of a map that drops old entries. */
-export interface MapFields {
-  generations: Generations;
-  /** Whether the disk still has entries or expired keys that the log has dropped. */
-  owesSnapshot: boolean;
-  /** The system clock. Set if the map's writes expire. */
-  expiryClock?: () => number;
-}
-
-export type MapStorage = LogStorage<MapLog> & MapFields;
-type AnyStorage = LogStorage & Partial<MapFields>;
-
-/** Returns whether the log is a map that drops old entries. */
-export const isMapStorage = (storage: AnyStorage): storage is MapStorage =>
-  storage.generations !== undefined;
-
-/** Returns a log that hides the writes that have expired by now. Other logs read no clock. */
-export const atCurrentTime = <L extends ReplicatedLog>(
-  { expiryClock }: Partial<MapFields>,
-  log: L,
-): L => (expiryClock ? raiseToClock(log, expiryClock) : log);
+export const atCurrentTime = ({ map }: { map: MapFields }, log: MapLog): MapLog =>
+  map.expiryClock ? raiseToClock(log, map.expiryClock) : log;
 
 /** Merges stored ranges in small steps, so that generations end as they did before the restart. */
-export function restoreMap<L extends MapLog>(input: NodeInput, emptyLog: L) {
-  const expiry = expires(emptyLog) ? { expiryClock: input.wallClock ?? input.now } : {};
-  const stored = readStoredLog(atCurrentTime(expiry, emptyLog), input.kept);
+export function restoreMap(input: NodeInput, value: ReplicatedValue<any, any>) {
+  const { now, wallClock: expiryClock = now } = input;
+  const map: MapFields = expires(value.nothing)
+    ? { expiryClock, clockOffsetMs: expiryClock() - now() }
+    : {};
+  const stored = readStoredLog(atCurrentTime({ map }, value.nothing), input.kept);
+  if (!dropsHistory(value)) return { log: stored.log.merge(stored.ranges), map };
   const { log: initialLog, ranges, hasExpiredKeys } = stored;
   let log = initialLog;
   let generations: Generations = { limit: getLogLimit(input), start: {}, replacedAtStart: 0 };
@@ -53,7 +46,7 @@ export function restoreMap<L extends MapLog>(input: NodeInput, emptyLog: L) {
     ({ log, generations } = advanceGenerations(merged, generations));
   }
   const owesSnapshot = hasExpiredKeys || log.dropped !== initialLog.dropped;
-  return { log, generations, owesSnapshot, ...expiry };
+  return { log, map: { ...map, generations, owesSnapshot } };
 }
 
 const requestCompaction = (log: MapLog) =>
@@ -66,17 +59,23 @@ const requestCompaction = (log: MapLog) =>
 
 /** Appends entries to a map. If that ends a generation, a snapshot replaces the older entries. */
 export function appendToMap(
-  storage: MapStorage,
+  storage: MapContext,
   ranges: readonly EntryRange[],
   request?: RequestEvent,
   reply?: object,
-): Update<MapStorage> {
-  const merged = atCurrentTime(storage, storage.latestLog).merge(ranges);
-  const { log, generations } = advanceGenerations(merged, storage.generations);
+): Update<MapContext> {
+  const { latestLog, map } = storage;
+  if (!map.generations || ranges.length === 0)
+    return writeRanges(storage, latestLog.merge(ranges), ranges, request, reply);
+  const merged = atCurrentTime(storage, latestLog).merge(ranges);
+  const { log, generations } = advanceGenerations(merged, map.generations);
   const { changes, emitted } = writeRanges(storage, log, ranges, request, reply);
-  if (storage.hasDisk && (log.dropped !== merged.dropped || storage.owesSnapshot))
+  if (storage.hasDisk && (log.dropped !== merged.dropped || storage.map.owesSnapshot))
     emitted.push(requestCompaction(log));
-  return { changes: Object.assign(changes, { generations, owesSnapshot: false }), emitted };
+  return {
+    changes: Object.assign(changes, { map: { generations, owesSnapshot: false } }),
+    emitted,
+  };
 }
 
 /**
@@ -84,7 +83,7 @@ export function appendToMap(
  *
  * @param sent The latest log that the node has passed to all of its links.
  */
-export function forgetExpiredKeys(storage: MapStorage, sent: ReplicatedLog): Update<MapStorage> {
+export function forgetExpiredKeys(storage: MapContext, sent: ReplicatedLog): Update<MapContext> {
   const before = atCurrentTime(storage, storage.latestLog);
   const values = before.values.forgetExpired(FORGET_STEP_BYTES);
   if (values === before.values) return { changes: {}, emitted: [] };
@@ -93,31 +92,34 @@ export function forgetExpiredKeys(storage: MapStorage, sent: ReplicatedLog): Upd
   // are still live for a peer whose clock is behind.
   const { log, generations } =
     values.keyCount === 0
-      ? startGeneration(after, storage.generations, sent.version())
-      : advanceGenerations(after, storage.generations);
+      ? startGeneration(after, storage.map.generations!, sent.version())
+      : advanceGenerations(after, storage.map.generations!);
   const { changes, emitted } = writeRanges(storage, log, []);
-  const needsSnapshot = storage.hasDisk && (log.dropped !== after.dropped || storage.owesSnapshot);
+  const needsSnapshot =
+    storage.hasDisk && (log.dropped !== after.dropped || storage.map.owesSnapshot);
   // The snapshot waits for the last step, so that it doesn't copy the keys that the next steps forget.
   const owesSnapshot = needsSnapshot && values.hasExpiredKeys;
   if (needsSnapshot && !owesSnapshot) emitted.push(requestCompaction(log));
-  return { changes: Object.assign(changes, { generations, owesSnapshot }), emitted };
+  return { changes: Object.assign(changes, { map: { generations, owesSnapshot } }), emitted };
 }
 
 /** Drops the entries that `version` counts, records the erased weight, and writes a snapshot. */
-export function eraseThrough(storage: MapStorage, version: VersionVector, erasedWeight: number) {
+export function eraseThrough(storage: MapContext, version: VersionVector, erasedWeight: number) {
   const log = storage.latestLog.dropThrough(version);
   const { changes, emitted } = writeRanges(storage, log, []);
   if (storage.hasDisk) emitted.push(requestCompaction(log));
-  return { changes: Object.assign(changes, { owesSnapshot: false, erasedWeight }), emitted };
+  return {
+    changes: Object.assign(changes, { map: { owesSnapshot: false, erasedWeight } }),
+    emitted,
+  };
 }
 
-/** Merges a peer's state into any map. Like entries, it becomes visible when it is synced. */
-export function appendMapState(storage: AnyStorage, state: ParsedState, origin: Origin) {
-  if (!usesClock(storage.latestLog)) throw new TypeError('Only a map can merge a state');
+/** Merges a peer's state. Like entries, it becomes visible when it is synced. */
+export function appendMapState(storage: MapContext, state: ParsedState): Addition {
   const log = mergeMapState(atCurrentTime(storage, storage.latestLog), state);
   // `disk.synced` counts only records, so the state waits for an empty one that follows it.
   // Otherwise, the sync of an earlier write would expose it.
-  const update = writeRanges(storage, log, [{ origin, upTo: 0, values: [] }]);
+  const update = writeRanges(storage, log, [{ origin: storage.origin, upTo: 0, values: [] }]);
   if (storage.hasDisk) update.emitted.unshift({ type: 'disk.snapshot', snapshot: toSnapshot(log) });
-  return update;
+  return { ...update, ranges: [], origins: Object.keys(state.version) };
 }
