@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import fc from '../../support/fast-check.ts';
 import {
   createPeer,
   keepsRoutes,
@@ -74,15 +74,15 @@ it('a change that keepsRoutes accepts leaves the result of the routing rule as i
   const property = fc.property(anyId, anyPeers, anyPeer, (nodeId, peers, change) => {
     const others = peers.filter(({ id }) => id !== nodeId);
     const initial = others.map((peer) => ({ ...createPeer(peer.id), ...peer }) as Peer);
-    // The first plan can drop a peer whose status it has used.
-    const routes = planRoutes(nodeId, ids, planRoutes(nodeId, ids, initial).peers);
+    const routes = planRoutes(nodeId, ids, initial);
     const before = routes.peers.find(({ id }) => id === change.id);
     const after = { ...(before ?? createPeer(change.id)), ...change } as Peer;
+    if (after.status === 'untested' && before) after.status = before.status; // It is never reset.
     if (after.id === nodeId || !keepsRoutes(nodeId, routes, before, after)) return;
     accepted++;
     const changed = [...new Map([...routes.peers, after].map((peer) => [peer.id, peer])).values()];
     expect(planRoutes(nodeId, ids, changed)).toEqual({ ...routes, peers: changed });
   });
-  fc.assert(property, { numRuns: 10_000, seed: 1 });
+  fc.assert(property, { numRuns: 10_000 });
   expect(accepted).toBeGreaterThan(300);
 });
