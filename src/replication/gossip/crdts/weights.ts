@@ -15,13 +15,19 @@ export interface Weights {
 /** The weights that survive a restart, as a map's state carries them. */
 export interface StoredWeights {
   historyBytes?: number | undefined;
-  /** Absent in the states of the last release, which only an often overwritten map produced. */
+  /** Absent in the states of `27832e39`, which only an often overwritten map produced. */
   isOftenOverwritten?: boolean | undefined;
 }
 
 export const toStoredWeights = ({ history, isOftenOverwritten }: Weights) => ({
   historyBytes: history,
   isOftenOverwritten,
+});
+
+export const addStoredWeights = (weights: Weights, stored: StoredWeights): Weights => ({
+  ...weights,
+  history: Math.max(weights.history, stored.historyBytes ?? 0),
+  isOftenOverwritten: weights.isOftenOverwritten || stored.isOftenOverwritten !== false,
 });
 
 export const NO_WEIGHTS: Weights = {
