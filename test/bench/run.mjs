@@ -8,6 +8,7 @@ const benchmarks = {
   startup: ["CPU time of a node's start, against plain Node.js", 'startup.mjs'],
   simulator: ['CPU time and memory of simulated tests', 'simulator.mjs'],
   messages: ['Broadcast messages per operation and latency', 'gossip/messages.mjs'],
+  'first-values': ['Maximum broadcast latency while processes are cold', 'gossip/first-values.mjs'],
   faults: ['Gossip convergence time and cost while a fault lasts', 'gossip/faults.mjs'],
   scale: ['Gossip with large clusters, and with a backlog on a narrow link', 'gossip/scale.mjs'],
   growth: ['Cost of a broadcast as the stored set grows', 'gossip/growth.mjs'],
