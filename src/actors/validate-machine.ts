@@ -1,7 +1,6 @@
 import type { AnyStateMachine } from 'xstate';
 import { findMachineMistakes } from '../node/statechart/machine-warnings.ts';
 import { listMachines, listStates } from '../node/statechart/walk.ts';
-import { rejectRemovedNames } from '../node/wire/removed-names.ts';
 import { MAX_TIMER_DELAY_MS } from '../node/wire/timer-limit.ts';
 import { InvalidExportError } from '../node/wire/usage-error.ts';
 import { findExportProblem, type MachineModule } from './api/machine-module.ts';
@@ -20,7 +19,6 @@ export function validateMachine(machine: AnyStateMachine, module: MachineModule)
   if (errors.length > 0) throw new InvalidExportError(errors.join('\n'));
   for (const { root } of listMachines(machine))
     for (const state of listStates(root)) void state.initial;
-  rejectRemovedNames('machine module', module);
   const problem = findExportProblem(module) ?? findLimitProblem(machine, module);
   if (problem) throw new InvalidExportError(problem);
   validateSteps(machine, module);
