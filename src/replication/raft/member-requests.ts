@@ -15,15 +15,6 @@ export function isMemberRequest({ type }: Body): boolean {
   return Object.hasOwn(memberRequests, type);
 }
 
-/**
- * The error for a membership request while some nodes run engine version 1, whose log can't record
- * membership.
- */
-export const membershipUnsupportedError = new RpcError(
-  'temporarily-unavailable',
-  'Some nodes run a release that does not support membership changes. Upgrade all nodes first.',
-);
-
 /** The current cluster membership, and the target membership while a change is in progress. */
 export interface ClusterMembers {
   members?: readonly EndpointId[] | undefined;
@@ -39,7 +30,8 @@ export function applyMemberRequest(
   { members, wanted }: ClusterMembers,
   { type, node }: Body,
 ): Pick<ClusterMembers, 'wanted'> & { reply: object } {
-  if (!members) return { wanted, reply: membershipUnsupportedError };
+  if (!members)
+    return { wanted, reply: new RpcError('temporarily-unavailable', 'The log has no members yet') };
   const otherMembers = (wanted ?? members).filter((id) => id !== node);
   const next = type === 'members.add' ? [...otherMembers, node as EndpointId] : otherMembers;
   if (next.length > 0) return { wanted: getPendingTarget(members, next), reply: {} };

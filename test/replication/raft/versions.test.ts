@@ -2,10 +2,6 @@ import { describe, expect, it } from '@jest/globals';
 import { Json, request } from 'maelstate';
 import { defineService } from '../../../src/replication/raft/define-service.ts';
 import { createRaftMachine } from '../../../src/replication/raft/machine.ts';
-import type { RaftMessageEvent } from '../../../src/replication/raft/messages.ts';
-import { handleAppendEntries } from '../../../src/replication/raft/steps/follower.ts';
-import { broadcastHello, handleHello } from '../../../src/replication/raft/membership/joining.ts';
-import { handleAppendResponse } from '../../../src/replication/raft/steps/leader.ts';
 import {
   type RaftStep,
   createStepActionFactory,
@@ -58,27 +54,6 @@ function withActions(
   };
 }
 
-/** Removes `supports` from a message body, because engine version 1 doesn't send it. */
-const omitSupports = <B extends object>(body: B): B => ({ ...body, supports: undefined });
-
-/** Wraps an action so that it sends messages in the format of engine version 1. */
-const withLegacyMessages =
-  (handler: StepHandler): StepHandler =>
-  (step, event) => {
-    const { send } = step;
-    step.send = (dest, body) => send.call(step, dest, omitSupports(body));
-    handler(step, event);
-  };
-
-const legacyProgram = withActions(version1, {
-  broadcastHello: withLegacyMessages(broadcastHello),
-  handleHello: withLegacyMessages(handleHello),
-  handleAppendEntries: withLegacyMessages(handleAppendEntries),
-  handleAppendResponse: (step: RaftStep, { src, body }: RaftMessageEvent<'appended'>) => {
-    handleAppendResponse(step, { src, body: omitSupports(body) } as RaftMessageEvent<'appended'>);
-  },
-});
-
 const ids = ['n0', 'n1', 'n2'];
 /** Enough time to elect a leader and for all nodes to learn the result. */
 const elect = [...advanceAll(2100), ...advanceAll(2100), ...advanceAll(300), ...advanceAll(300)];
@@ -107,14 +82,27 @@ describe('version negotiation', () => {
     expect(versions()).toEqual(ids.map(() => ({ engine: 4, service: 2 })));
   });
 
+  it('records the engine version and the members in the first entry, even if no peer has reported its versions', () => {
+    const scenario = new RaftScenario(() => parseNodeArguments(version1, []));
+    const play = (...steps: string[]) => steps.flatMap((step) => scenario.step(step));
+    play('start 3 disks', 'settle', 'cut n2', 'restart n0', 'restart n1', ...elect);
+    const leader = ids.map((id) => scenario.stateOf(id)).find((state) => state?.leaderState);
+    expect(leader?.peerVersions.has('n2')).toBe(false);
+    expect(leader?.persistent.log.at(1)).toMatchObject({
+      versions: { engine: 4, service: 1 },
+      members: ids,
+      cluster: expect.any(String),
+    });
+  });
+
   it('upgrades the cluster after the last node is upgraded, and replays old entries with the old version', () => {
-    const { play, upgrade, applied, versions } = startCluster(legacyProgram);
+    const { play, upgrade, applied, versions } = startCluster(parseNodeArguments(version1, []));
     play('ask n0 write 1 1', 'settle');
     upgrade('n1', parseNodeArguments(version2, []));
     upgrade('n2', parseNodeArguments(version2, []));
     expect(play('ask n1 clear 1 1')).toContain('n1 → c1 error code 11');
     play('ask n1 write 1 2', 'settle');
-    expect(versions()).toEqual(ids.map(() => ({ engine: 1, service: 1 })));
+    expect(versions()).toEqual(ids.map(() => ({ engine: 4, service: 1 })));
 
     upgrade('n0', parseNodeArguments(version2, []));
     play(...elect, 'ask n1 write 1 3', ...advanceAll(100), ...advanceAll(100));

@@ -219,7 +219,7 @@ export function isLogTimeStale(step: RaftStep): boolean {
 export function scheduleAlarm(step: RaftStep): void {
   const { state, service } = step;
   const { leaderState, applied } = state;
-  if (!leaderState || applied.versions.engine < 2) return;
+  if (!leaderState) return;
   const alarmAt = Math.max(0, service.dueAt(applied.state));
   if (alarmAt >= leaderState.alarmAt) return;
   step.updateLeader({ alarmAt });
