@@ -180,26 +180,30 @@ describeOnPostgres('a backup from PostgreSQL', () => {
   );
 
   test(
-    'has all idempotency keys, of which a restore puts two generations in entries',
+    'has all idempotency keys, including those in entries, and a restore stores each one once',
     async () => {
       const source = await start();
       await source.send('template', deposit, { key: 'new' });
       await addOldKeys(server, schema, 50_010);
-      await server.query(
-        `INSERT INTO ${schema}.entries VALUES ('account', 'earlierKeys ["template","legacy"]', $1)`,
-        [JSON.stringify(['earlierKeys', '["template","legacy"]', true])],
-      );
+      for (const key of ['["template","legacy"]', '["template","new"]']) {
+        await server.query(`INSERT INTO ${schema}.entries VALUES ('account', $1, $2)`, [
+          `earlierKeys ${key}`,
+          JSON.stringify(['earlierKeys', key, true]),
+        ]);
+      }
       const text = await (await requestBackup(source)).text();
       const { keys, earlierKeys } = getState(text);
-      expect(Object.keys(keys)).toEqual(['["template","new"]']);
-      expect(Object.keys(earlierKeys)).toHaveLength(50_011);
+      const all = { ...earlierKeys, ...keys };
+      expect(all['["template","legacy"]']).toBe(true);
+      expect(all['["template","new"]']).toEqual(expect.any(String));
+      expect(Object.keys(all)).toHaveLength(50_012);
       await save(text);
       const target = await start({ postgresSchema: `${schema}_copy`, restore: file });
       const counts = await server.query(
         `SELECT (SELECT count(*)::int FROM ${schema}_copy.idempotency_keys) AS keys,
          (SELECT count(*)::int FROM ${schema}_copy.entries) AS entries`,
       );
-      expect(counts).toEqual([{ keys: 50_012, entries: 50_001 }]);
+      expect(counts).toEqual([{ keys: 50_012, entries: 0 }]);
       for (const key of ['new', 'legacy', 'old9999'])
         await target.send('template', deposit, { key });
       expect((await target.get('template')).context.balance).toBe(1);

@@ -6,6 +6,7 @@ import { eventually } from '../../support/wait-until.ts';
 import { ActorCache } from '../../../src/actors/postgres/owner/state/actor-cache.ts';
 import fc from '../../support/fast-check.ts';
 import { account } from '../../support/postgres/account.ts';
+import { REMOVE_ADDITIONS } from '../../support/postgres/copy-actors.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { call } from '../../support/postgres/call.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
@@ -89,11 +90,7 @@ describeOnPostgres('actors that are loaded on demand', () => {
   const countRows = async (table: string) =>
     Number((await query(`SELECT count(*) FROM @.${table}`))[0]?.['count']);
 
-  /** Leaves the tables as if an earlier release had written them. */
-  const removeAdditions = () =>
-    query(`DROP TABLE @.wakeups, @.idempotency_keys, @.permits, @.schema_additions;
-      DROP FUNCTION @.write_changes;
-      UPDATE @.machines SET header = header::jsonb - '{isIndexed,migratedTo}'::text[]`);
+  const removeAdditions = () => query(REMOVE_ADDITIONS);
 
   test('respond to random requests, lists, and counts like actors in memory', async () => {
     const reference = await serve(parcel, { log: () => {} });
@@ -205,7 +202,7 @@ describeOnPostgres('actors that are loaded on demand', () => {
     expect((await (await start(offer)).send('a', { type: 'accept' })).value).toBe('expired');
   });
 
-  test('keep idempotency keys that have left the two generations, until they expire', async () => {
+  test('move the idempotency keys out of entries, and keep them until they expire', async () => {
     const first = await start(account);
     await first.send('a', deposit, { key: 'oldest' });
     await first.close();
@@ -214,24 +211,11 @@ describeOnPostgres('actors that are loaded on demand', () => {
       FROM generate_series(1, 49999) AS n, format('["a","%s"]', n) AS key`);
     const second = await start(account);
     await second.send('a', deposit, { key: 'oldest' });
-    await eventually(async () =>
-      expect(await countRows(`machines WHERE header ~ 'isIndexed'`)).toBe(1),
-    );
-    await second.send('a', deposit, { key: 'rotates' });
+    await eventually(async () => expect(await countRows('entries')).toBe(0));
+    for (const key of ['new', 'newest', '49999']) await second.send('a', deposit, { key });
+    expect((await second.send('a', deposit, { key: 'oldest' })).context.balance).toBe(3);
+    expect(await countRows('entries')).toBe(0);
     await second.close();
-    // An earlier release finds the new key in its current generation.
-    expect(await query(`SELECT data FROM @.entries WHERE key LIKE 'earlierKeys %'`)).toHaveLength(
-      1,
-    );
-    expect(await countRows(`machines WHERE header ~ '"keysSwapped":true'`)).toBe(1);
-
-    await query(`UPDATE @.entries SET key = 'earlier' || key, data = replace(data, '["keys"', '["earlierKeys"')
-      WHERE key LIKE 'keys %' AND key !~ 'oldest'`);
-    const third = await start(account);
-    await third.send('a', deposit, { key: 'drops the oldest' });
-    expect(await countRows(`entries WHERE key ~ 'oldest"]$'`)).toBe(1);
-    expect((await third.send('a', deposit, { key: 'oldest' })).context.balance).toBe(3);
-    await third.close();
 
     await query(`INSERT INTO @.idempotency_keys SELECT 'account', 'filler ' || n, 'a', '', clock - 90000000 + n
       FROM generate_series(1, 60010) AS n, @.machines`);
@@ -251,8 +235,9 @@ describeOnPostgres('actors that are loaded on demand', () => {
     await first.close();
     await query('UPDATE @.machines SET clock = clock + 8 * 3600000');
     const second = await start(account);
-    await eventually(async () => expect(await countRows(`entries WHERE key ~ 'gone'`)).toBe(0));
-    expect(await query('SELECT id FROM @.idempotency_keys')).toEqual([{ id: 'kept' }]);
+    await eventually(async () =>
+      expect(await query('SELECT id FROM @.idempotency_keys')).toEqual([{ id: 'kept' }]),
+    );
     expect((await second.send('kept', deposit, { key: 'k' })).context.balance).toBe(1);
   });
 

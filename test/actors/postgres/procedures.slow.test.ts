@@ -158,6 +158,9 @@ withReleases(describeOnPostgres)('an earlier release on PostgreSQL', () => {
       await deploy(workload, { release }, remaining);
     }
     await expectDeduplication();
+    // The last release copied each key to `entries`, through the function that this release replaced.
+    const copies = `SELECT FROM maelstate.entries WHERE key ~ '^(keys|earlierKeys) '`;
+    await waitUntil(async () => (await deployment.primary.query(copies)).length === 0);
     await workload.expectBalances();
     expect(new Set(deployment.getJobStarts(WITNESS)).size).toBe(1);
     expect((await workload.get(WITNESS)).status).toBe('active');

@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import { account } from '../../support/postgres/account.ts';
+import { REMOVE_ADDITIONS } from '../../support/postgres/copy-actors.ts';
 import { describeOnPostgres } from '../../support/postgres/describe-on-postgres.ts';
 import { usePostgres } from '../../support/postgres/postgres-fixture.ts';
 import { getProgram } from '../../support/postgres/postgres-server.ts';
@@ -48,11 +49,8 @@ describeOnPostgres('the PostgreSQL schema', () => {
     async (_, isOld) => {
       const url = postgres.server.getUrl();
       await depositOnce('first');
-      if (isOld) {
-        await query(`DROP TABLE @.wakeups, @.idempotency_keys, @.permits, @.schema_additions;
-        DROP FUNCTION @.write_changes; DELETE FROM @.schema_versions WHERE version = 0;
-        UPDATE @.machines SET header = header::jsonb - '{isIndexed,migratedTo}'::text[]`);
-      }
+      if (isOld)
+        await query(`${REMOVE_ADDITIONS}; DELETE FROM @.schema_versions WHERE version = 0`);
       const input = execFileSync(getProgram('pg_dump'), [url, '-n', postgres.schema, '-Fc']);
       expect(await depositOnce('second')).toBe(2);
       // If the dump lacks tables, this reports errors for the schema itself and restores the rest.

@@ -12,7 +12,14 @@ export async function copyActors(server: PostgresServer, schema: string, count: 
     END IF; END $$`);
 }
 
-/** Adds idempotency keys of the actor `template` that are older than the two recent generations. */
+/** Leaves the tables as if a build before the additions had written them. `@` is the schema. */
+export const REMOVE_ADDITIONS = `
+  INSERT INTO @.entries SELECT machine, 'keys ' || key, data FROM @.idempotency_keys WHERE created_at IS NOT NULL;
+  DROP TABLE @.wakeups, @.idempotency_keys, @.permits, @.schema_additions;
+  DROP FUNCTION @.write_changes;
+  UPDATE @.machines SET header = header::jsonb - '{isIndexed,migratedTo}'::text[]`;
+
+/** Adds idempotency keys of the actor `template`. */
 export async function addOldKeys(server: PostgresServer, schema: string, count: number) {
   await server.query(`
     INSERT INTO ${schema}.idempotency_keys

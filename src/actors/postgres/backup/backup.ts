@@ -43,9 +43,8 @@ export async function startBackup(
     try {
       await tables.database.transaction(async (query) => {
         await query(IN_INDEX_ORDER);
-        const { snapshot, keysSwapped } = await readSnapshot(tables, query, program);
-        onSnapshot(snapshot);
-        for await (const page of readPages(tables, query, keysSwapped)) {
+        onSnapshot(await readSnapshot(tables, query, program));
+        for await (const page of readPages(tables, query)) {
           const timer = setTimeout(fail, READER_TIMEOUT_MS, 'Its client stopped reading.');
           await writer.write(page).finally(() => clearTimeout(timer));
         }
@@ -75,10 +74,9 @@ function describeFailure(error: Error | undefined): string {
 async function readSnapshot(tables: Tables, query: Query, program: ActorProgram) {
   const storage = program.actorStorage;
   const { header, entries } = await readUnsharded(tables, query);
-  const { state, notes } = decodeState(storage, header, entries);
+  const { state } = decodeState(storage, header, entries);
   const versions = { engine: ENGINE_VERSION, service: STATE_VERSION };
   // PostgreSQL has no log, so the log position is a placeholder.
   const applied = { index: 1, term: 1, state, versions };
-  const snapshot = JSON.parse(JSON.stringify(createBackup(applied, storage.store)));
-  return { snapshot, keysSwapped: notes.keysSwapped };
+  return JSON.parse(JSON.stringify(createBackup(applied, storage.store)));
 }

@@ -2,7 +2,6 @@ import { KEYS_PER_GENERATION } from '../../store/idempotency-keys.ts';
 import type { BackupPage } from '../../backup/backup-pages.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { IS_KEY_ENTRY } from '../tables/key-table.ts';
-import { getDataPrefix, getKeyGenerations, KEY_MAPS } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
 
 /** A page ends after this many rows or bytes. */
@@ -18,49 +17,26 @@ interface PageSource {
 }
 
 /** Yields the actors and the idempotency keys of a backup. `query` must see one snapshot. */
-export async function* readPages(tables: Tables, query: Query, keysSwapped: boolean) {
+export async function* readPages(tables: Tables, query: Query) {
+  const { schema, machine } = tables;
+  // The time from which the newest keys fill one generation. If there are too few, every key is recent.
+  const [oldestRecent] = await query<{ created_at: number }>(
+    `SELECT created_at FROM ${schema}.idempotency_keys WHERE machine = $1 AND created_at IS NOT NULL
+     ORDER BY created_at DESC OFFSET ${KEYS_PER_GENERATION - 1} LIMIT 1`,
+    [machine],
+  );
+  const isRecent = `created_at >= ${Number(oldestRecent?.created_at ?? 0)}`;
+  // This also matches an imported key that is stored as a digest. It appears twice, which is harmless.
+  const isNotImported = `${IS_KEY_ENTRY} AND (SELECT true FROM ${schema}.idempotency_keys
+    WHERE machine = $1 AND key = substr(stored.key, strpos(stored.key, ' ') + 1)) IS NULL`;
   const sources: PageSource[] = [
     { map: 'actors', table: 'actors', condition: 'true' },
-    ...(await listKeySources(tables, query, keysSwapped)),
+    { map: 'keys', table: 'idempotency_keys', condition: isRecent },
+    { map: 'keys', table: 'entries', condition: isNotImported },
+    { map: 'earlierKeys', table: 'idempotency_keys', condition: `NOT ${isRecent}` },
   ];
   for (const source of sources) yield* readSource(tables, query, source);
 }
-
-/** Lists where the idempotency keys are, the recent ones first. */
-async function listKeySources(
-  { schema, machine }: Tables,
-  query: Query,
-  keysSwapped: boolean,
-): Promise<PageSource[]> {
-  // `mirrored` is whether `entries` has the generations of recent keys, which it doesn't with shards.
-  // `since` is the time from which the newest keys fill one generation, or NULL if there are too few.
-  const [row] = await query<{ mirrored: boolean; since: number | null }>(
-    `SELECT EXISTS (SELECT FROM ${schema}.entries WHERE machine = $1 AND ${IS_KEY_ENTRY}) AS mirrored,
-       (SELECT created_at FROM ${schema}.idempotency_keys WHERE machine = $1 AND created_at IS NOT NULL
-        ORDER BY created_at DESC OFFSET ${KEYS_PER_GENERATION - 1} LIMIT 1) AS since`,
-    [machine],
-  );
-  if (!row?.mirrored) {
-    const isRecent = `created_at >= ${Number(row?.since)}`; // NULL becomes 0, so every key is recent.
-    return [
-      { map: 'keys', table: 'idempotency_keys', condition: isRecent },
-      { map: 'earlierKeys', table: 'idempotency_keys', condition: `NOT ${isRecent}` },
-    ];
-  }
-  const { current, earlier } = getKeyGenerations(keysSwapped);
-  // This also matches the recent keys that are stored as a digest. They appear twice, which is harmless.
-  const isInNoGeneration = KEY_MAPS.map(
-    (map) =>
-      `(SELECT true FROM ${schema}.entries WHERE machine = $1 AND key = '${map} ' || stored.key) IS NULL`,
-  ).join(' AND ');
-  return [
-    { map: 'keys', table: 'entries', condition: isInGeneration(current) },
-    { map: 'earlierKeys', table: 'entries', condition: isInGeneration(earlier) },
-    { map: 'earlierKeys', table: 'idempotency_keys', condition: isInNoGeneration },
-  ];
-}
-
-const isInGeneration = (name: string) => `starts_with(data, '${getDataPrefix(name)}')`;
 
 /** Yields the rows of one source in the order of their primary key. */
 async function* readSource(

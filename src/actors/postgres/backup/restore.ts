@@ -62,7 +62,7 @@ function importFile(file: string, tables: Tables, options: RestoreOptions, signa
   const importContents = (contents: BackupContents, pages?: BackupPages) => {
     if (contents.missing !== undefined) log(contents.missing, 'warning');
     const state = decodeBackup(contents, options);
-    const header = encodeHeader(state, { keysSwapped: false });
+    const header = encodeHeader(state, {});
     return writeState(tables, shardCount, header, listRowBatches(storage, state, pages), signal);
   };
   return withBackupFile(file, program.name, importContents).catch((error: Error) => {

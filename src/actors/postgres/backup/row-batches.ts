@@ -1,6 +1,5 @@
 import { splitIntoBatches } from '../../../replication/raft/state/estimate-json-length.ts';
 import type { ActorStorage } from '../../backend/actor-storage.ts';
-import { KEYS_PER_GENERATION } from '../../store/idempotency-keys.ts';
 import type { PersistedActor } from '../../state/persisted-actor.ts';
 import { type BackupPages, type PagedMap, parsePage } from '../../backup/backup-pages.ts';
 import {
@@ -32,8 +31,6 @@ export async function* listRowBatches(
   state: StoreState,
   pages?: BackupPages,
 ): AsyncGenerator<RowBatch> {
-  /** The newest keys also go into `entries`. This is how many more each generation can hold. */
-  const capacity = { keys: KEYS_PER_GENERATION, earlierKeys: KEYS_PER_GENERATION };
   let keyCount = 0;
   for await (const [map, entries] of listActorsAndKeys(state, pages)) {
     if (map === 'actors') {
@@ -47,8 +44,6 @@ export async function* listRowBatches(
       keyCount++,
     ]);
     yield { table: 'idempotency_keys', rows };
-    if (capacity[map] > 0) yield toEntryBatch(map, entries.slice(0, capacity[map]));
-    capacity[map] -= entries.length;
   }
   for (const map of RESIDENT_MAPS) {
     for (const entries of paginate(state[map])) yield toEntryBatch(map, entries);

@@ -17,7 +17,7 @@ export const ENGINE_VERSION = 3;
  */
 export const STATE_VERSION = 4;
 
-export interface Header extends Partial<HeaderNotes> {
+export interface Header extends HeaderNotes {
   /** The version of the actor state. */
   version?: number;
   members?: Partial<StoreState>;
@@ -27,16 +27,8 @@ export interface Header extends Partial<HeaderNotes> {
   charts?: Charts;
 }
 
-/**
- * The part of the header that isn't store state. A header written before 0.1.0 can have only
- * `keysSwapped`.
- */
+/** The part of the header that isn't store state. */
 export interface HeaderNotes {
-  /**
-   * Whether the rows named `earlierKeys` are the current generation. The generations swap names
-   * when the current one is full, so that its rows are not rewritten.
-   */
-  keysSwapped: boolean;
   /** Whether the `wakeups` and `idempotency_keys` tables are complete. */
   isIndexed?: boolean;
   /** The machine version against which every actor has been checked. */
@@ -98,5 +90,5 @@ export function decodeState(
     else if (members?.erasure) Object.assign(members.erasure, { keys: value });
   }
   const state = store.restore({ token: 0, ...members, node: '', ...maps } as never) as StoreState;
-  return { state, notes: { keysSwapped: false, ...notes } };
+  return { state, notes };
 }

@@ -9,8 +9,8 @@ import type { Tables } from './schema.ts';
 
 /*
  * The `idempotency_keys` table has one row for each key that is retained. Its `data` is
- * `[map, key, digest]`. For the forms of the key and the digest, see `idempotency-keys.ts`. Recent
- * keys also have a copy in `entries`. See `KEY_MAPS`.
+ * `[map, key, digest]`. For the forms of the key and the digest, see `idempotency-keys.ts`. The
+ * keys that earlier releases stored in `entries` are imported after a takeover, and then deleted there.
  *
  * The record of a retried event that no transition handled is provisional: any other record with
  * the same key replaces it.
@@ -19,11 +19,8 @@ import type { Tables } from './schema.ts';
 /** Rows per statement when keys are imported or expired. */
 const PAGE_SIZE = 5000;
 
-/** A generation is replaced only between commits, so its last commit can take it past its size. */
-const GENERATION_MARGIN = 10_000;
-
-/** This many keys never expire. They include both generations, so an erasure finds every key in `entries`. */
-const RETAINED_KEYS = 2 * KEYS_PER_GENERATION + GENERATION_MARGIN;
+/** This many keys never expire. They include all that `entries` can hold, so an erasure finds those too. */
+const RETAINED_KEYS = 2 * KEYS_PER_GENERATION + 10_000;
 
 /** An `orphaned_at` that makes the next erasure pass delete a missing actor's keys. */
 const BEFORE_EVERY_PASS = 0;
@@ -72,6 +69,17 @@ export async function* importKeys(
   for await (const rows of readEntries(tables, query, IS_KEY_ENTRY, PAGE_SIZE)) {
     const keys = rows.map(parseKeyAndValue<KeyDigest>);
     await insertKeys(tables, query, keys, { createdAt: now, orphanedAt: null });
+    yield;
+  }
+}
+
+/** Deletes the keys in `entries`, which must have been imported. It yields after each page. */
+export async function* deleteKeyEntries(tables: Tables) {
+  const { database, schema, leaseName } = tables;
+  for await (const rows of readEntries(tables, database.scan, IS_KEY_ENTRY, PAGE_SIZE)) {
+    if (rows.length === 0) return;
+    const statement = `DELETE FROM ${schema}.entries WHERE machine = $1 AND key = ANY ($2)`;
+    await database.scan(statement, [leaseName, rows.map(({ key }) => key)], BULK_TIMEOUT_MS);
     yield;
   }
 }

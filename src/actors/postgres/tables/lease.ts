@@ -9,11 +9,7 @@ import { checkSchemaVersion, type Tables } from './schema.ts';
 /** How many times a lease is renewed within its duration, so that one late renewal doesn't lose it. */
 export const RENEWALS_PER_LEASE = 3;
 
-/** Additional time for a write that deletes a generation of idempotency keys. */
-const KEY_ROTATION_MS = 10_000;
-
-const getWriteTimeout = ({ droppedKeys }: RowChanges, json: string) =>
-  TIMEOUT_MS + json.length / CHARACTERS_PER_MS + (droppedKeys ? KEY_ROTATION_MS : 0);
+const getWriteTimeout = (json: string) => TIMEOUT_MS + json.length / CHARACTERS_PER_MS;
 
 const NOW_MS = `extract(epoch FROM clock_timestamp())::float8 * 1000`;
 
@@ -187,7 +183,7 @@ export class Lease {
     const [row] = await database.write<{ result: string }>(
       statement,
       values,
-      getWriteTimeout(changes, json),
+      getWriteTimeout(json),
     );
     return JSON.parse(row?.result as string) as WriteResult;
   }
@@ -199,7 +195,7 @@ export class Lease {
   async findRejection(seq: number, clock: number, changes: RowChanges) {
     const { database, schema, machine, leaseName } = this.#tables;
     const data = JSON.stringify([machine, leaseName, seq, clock, toJsonb(changes)]);
-    const error = await database.dryRun(buildDryRun(schema), data, getWriteTimeout(changes, data));
+    const error = await database.dryRun(buildDryRun(schema), data, getWriteTimeout(data));
     return error?.code === NO_PRIVILEGE && error.isRowRejected ? error : undefined;
   }
 

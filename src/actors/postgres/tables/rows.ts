@@ -25,17 +25,8 @@ export type Entry<Value = Json> = [map: string, key: string, value: Value];
  */
 export const RESIDENT_MAPS = ['sent', 'arrived', 'earlierArrived', 'traffic'] as const;
 
-/**
- * The two generations of recent idempotency keys in the `entries` table, which is the only place
- * for keys written before 0.1.0.
- */
+/** The maps under which earlier releases stored idempotency keys in the `entries` table. */
 export const KEY_MAPS = ['keys', 'earlierKeys'] as const;
-
-/** Returns the names in `KEY_MAPS` of the two generations. See `HeaderNotes.keysSwapped`. */
-export function getKeyGenerations(keysSwapped: boolean): { current: string; earlier: string } {
-  const [first, second] = KEY_MAPS;
-  return keysSwapped ? { current: second, earlier: first } : { current: first, earlier: second };
-}
 
 /** The row for `erasure.keys` in a restored backup, and in data written before 0.1.0. */
 export const ERASED_KEYS = 'erasedKeys';
@@ -64,10 +55,13 @@ export interface RowChanges {
   entries?: EntryRow[];
   history?: [id: string, version: number, data: string][];
   wakeups?: WakeupRow[];
-  /** `otherEntry` is set if the `entries` table must also be checked for duplicates. */
-  keys?: [...KeyRow, entry: string, mayExist: boolean, otherEntry?: string][];
-  /** How the `data` of the generation of keys to delete begins. */
-  droppedKeys?: string;
+  /** `entry` and `otherEntry` are set if the `entries` table must also be checked for duplicates. */
+  keys?: [
+    ...KeyRow,
+    entry: string | undefined,
+    mayExist: boolean,
+    otherEntry: string | undefined,
+  ][];
   /** Their history is deleted too. */
   deletedActors?: string[];
   deletedEntries?: string[];
@@ -118,9 +112,6 @@ export const toEntryKey = (map: string, key: string) => toRowKey(`${map} ${key}`
 export function toEntryRow(map: string, key: string, value: unknown): EntryRow {
   return [toEntryKey(map, key), JSON.stringify([map, key, value])];
 }
-
-/** Returns how the `data` column of a map's rows begins. */
-export const getDataPrefix = (map: string) => `["${map}",`;
 
 export const parseData = <Value = Json>({ data }: { data: string }) =>
   JSON.parse(data) as Entry<Value>;

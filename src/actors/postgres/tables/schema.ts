@@ -213,7 +213,7 @@ COMMIT;`;
 
 function repairWriteFunction(query: Query, schema: string, role: string): Promise<void> {
   const definition = buildWriteFunction(schema);
-  const advice = `The PostgreSQL schema ${schema} was renamed, so its function write_changes must be replaced, but the role ${role} doesn't own that function or lacks CREATE on the schema. Have an administrator run this SQL, and then start again:
+  const advice = `The function write_changes in the PostgreSQL schema ${schema} must be replaced after an upgrade or a rename, but the role ${role} doesn't own that function or lacks CREATE on the schema. Have an administrator run this SQL, and then start again:
 
 BEGIN;${definition}
 COMMIT;`;

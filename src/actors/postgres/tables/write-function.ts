@@ -4,12 +4,12 @@ import { LOCK_TIMEOUT_MS } from '../connection/statement.ts';
 const ROW_LOCK_TIMEOUT_MS = 100;
 
 /**
- * Returns an SQL condition that holds if `write_changes` is missing, or refers to its tables by a
- * former name of the schema. PostgreSQL stores a function's body as text, which a rename doesn't update.
+ * Returns an SQL condition that holds if `write_changes` is missing, still copies keys to `entries`, or refers
+ * to its tables by a former name of the schema. PostgreSQL stores a function's body as text, which a rename doesn't update.
  */
 export const isWriteFunctionOutdated = (schema: string) => `NOT EXISTS (
   SELECT FROM pg_proc WHERE pronamespace = to_regnamespace('${schema}') AND proname = 'write_changes'
-    AND strpos(prosrc, 'LOCK TABLE ${schema}.actors') > 0)`;
+    AND strpos(prosrc, 'LOCK TABLE ${schema}.actors') > 0 AND strpos(prosrc, 'droppedKeys') = 0)`;
 
 /** Returns the statement that takes the table locks that every commit needs. */
 export const buildTableLock = (schema: string) =>
@@ -73,10 +73,9 @@ END $dry_run$`;
 /**
  * Returns the statements that write `RowChanges`. They check the idempotency keys before they write
  * any row, so a repeated request changes nothing. `p_lease` equals `p_machine` unless the machine has
- * shards, which keep no keys in `entries`, and order their history by time instead of by `seq`.
+ * shards, which order their history by time instead of by `seq`.
  *
- * Each `item` is a row as an array. An item of `keys` also has, at positions 3 to 5, its key in
- * `entries`, whether the key may exist, and its key in the other generation if `entries` must be checked too.
+ * Each `item` is a row as an array. The last release calls this function too, so the positions can't change.
  *
  * @param onDuplicates the statement to run if an idempotency key is already stored
  */
@@ -90,16 +89,10 @@ const buildRowWrites = (schema: string, onDuplicates: string) => `
         (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>3),
         (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>5)) END);
     IF duplicates IS NOT NULL THEN ${onDuplicates}; END IF;
-    IF changes ? 'droppedKeys' THEN
-      DELETE FROM ${schema}.entries WHERE machine = p_lease AND starts_with(data, changes->>'droppedKeys');
-    END IF;
     INSERT INTO ${schema}.idempotency_keys (machine, key, id, data, created_at)
     SELECT p_machine, item->>0, item->>1, item->>2, p_clock
     FROM jsonb_array_elements(changes->'keys') AS item
     ON CONFLICT (machine, key) DO UPDATE SET (data, created_at, orphaned_at) = (excluded.data, p_clock, NULL);
-    INSERT INTO ${schema}.entries (machine, key, data) SELECT p_lease, item->>3, item->>2
-    FROM jsonb_array_elements(changes->'keys') AS item WHERE p_lease = p_machine
-    ON CONFLICT (machine, key) DO UPDATE SET data = excluded.data;
   END IF;
   IF changes ? 'deletedActors' THEN
     FOR name IN SELECT jsonb_array_elements_text(changes->'deletedActors') LOOP

@@ -8,7 +8,7 @@ import {
   registerSharedVersion,
 } from '../../tables/shared-header.ts';
 import { eraseKeys } from '../../tables/erasure-queue.ts';
-import { expireKeys, importKeys, measureKeys } from '../../tables/key-table.ts';
+import { deleteKeyEntries, expireKeys, importKeys, measureKeys } from '../../tables/key-table.ts';
 import { addWakeups, getWakeTime } from '../../tables/wakeup-table.ts';
 import { createBatchReader } from '../state/batch-reader.ts';
 import type { OwnerAccess } from './owner-access.ts';
@@ -71,7 +71,10 @@ export class Maintenance {
     this.#erasureQueueFilled = this.#retry('find the keys of deleted actors', () =>
       this.#fillErasureQueue(owned),
     );
-    void this.#retry('check the stored actors', () => this.#checkActors());
+    // Once the check has stored `isIndexed`, the keys in `entries` are only copies.
+    void this.#retry('check the stored actors', () => this.#checkActors()).then(() =>
+      this.#retry('delete the copies of keys', () => this.#drain(deleteKeyEntries(tables))),
+    );
 
     void this.#repeat('read the timers', WAKEUP_POLL_MS, () => this.#drain(this.#wakeups.poll()));
     void this.#repeat('trim the history', CHECK_INTERVAL_MS, () => scans.trimHistory(owner));

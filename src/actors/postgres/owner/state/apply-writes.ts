@@ -4,11 +4,7 @@ import { recordOrWarn } from '../../../history/history-entry.ts';
 import type { IdempotencyRecord } from '../../../requests/idempotency.ts';
 import { toRowKey } from '../../../state/row-key.ts';
 import type { Charts } from '../../../store/charts.ts';
-import {
-  getKeyActorId,
-  isGeneratedKey,
-  KEYS_PER_GENERATION,
-} from '../../../store/idempotency-keys.ts';
+import { getKeyActorId, isGeneratedKey } from '../../../store/idempotency-keys.ts';
 import type { DeliveryUpdates, PersistedChange } from '../../../state/stored-state.ts';
 import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../../state/persisted-actor.ts';
 import {
@@ -19,8 +15,6 @@ import {
 } from '../../tables/header.ts';
 import {
   ERASED_KEYS,
-  getDataPrefix,
-  getKeyGenerations,
   RESIDENT_MAPS,
   type RowChanges,
   type StoreState,
@@ -30,6 +24,7 @@ import {
   toKeyRow,
   toWakeupRow,
 } from '../../tables/rows.ts';
+import { getEntryKeys } from '../../tables/key-table.ts';
 import { getWakeTime } from '../../tables/wakeup-table.ts';
 import type { ActorCache, StoredRow } from './actor-cache.ts';
 import { measureEntry, type OwnedState } from './owned-state.ts';
@@ -43,7 +38,7 @@ export interface Write extends DeliveryUpdates {
   command?: { type: string };
   /** Replaces the registered machine versions. */
   charts?: Charts;
-  notes?: Partial<HeaderNotes>;
+  notes?: HeaderNotes;
   /** Replaces `OwnedState.keyLength`. */
   keyLength?: number;
   /** Corrects an actor's row in the `wakeups` table. */
@@ -84,7 +79,6 @@ export function applyWrites(
   const draft: Draft = { changes: {}, next, rows: new Map() };
   addActors(draft, environment, writes);
   addMissingActors(draft, environment, writes);
-  // This comes before the next steps, because it can drop a generation of keys and change the notes.
   if (keys.size > 0) addKeys(draft, environment, keys);
   addKeyLength(draft, writes);
   addResidentEntries(draft, before);
@@ -210,28 +204,14 @@ function addMissingActors(
   if (missing.length > 0) changes.missingActors = [...new Set(missing)];
 }
 
-/**
- * Adds new idempotency keys. Each key also goes into a generation, for owners that don't read
- * `idempotency_keys`.
- */
 function addKeys(
   { changes, next }: Draft,
   { foundKeys }: WriteEnvironment,
   keys: StoreState['keys'],
 ): void {
-  const { isIndexed, keysSwapped } = next.notes;
-  // Until the keys have been copied to `idempotency_keys`, their generations are the only copy.
-  if (isIndexed && next.keyCount >= KEYS_PER_GENERATION) {
-    changes.droppedKeys = getDataPrefix(getKeyGenerations(keysSwapped).earlier);
-    next.notes = { ...next.notes, keysSwapped: !keysSwapped };
-    next.keyCount = 0;
-  }
-  const { current, earlier } = getKeyGenerations(next.notes.keysSwapped);
   changes.keys = keys.entries().map(([key, digest]) => {
-    const mayExist = foundKeys.has(key);
-    if (!mayExist) next.keyCount++;
-    const row = [...toKeyRow(current, key, digest), toEntryKey(current, key), mayExist] as const;
-    return isIndexed ? [...row] : [...row, toEntryKey(earlier, key)];
+    const [entry, otherEntry] = next.notes.isIndexed ? [] : getEntryKeys([key]);
+    return [...toKeyRow('keys', key, digest), entry, foundKeys.has(key), otherEntry];
   });
 }
 

@@ -1,16 +1,9 @@
 import type { Json } from '../../../../node/wire/json/json-value.ts';
 import { estimateJsonLength } from '../../../../replication/raft/state/estimate-json-length.ts';
 import type { ActorStorage } from '../../../backend/actor-storage.ts';
-import { BULK_TIMEOUT_MS } from '../../connection/database.ts';
 import { decodeState, type HeaderNotes } from '../../tables/header.ts';
 import { IS_KEY_ENTRY, readEntries } from '../../tables/key-table.ts';
-import {
-  type Entry,
-  getDataPrefix,
-  getKeyGenerations,
-  parseData,
-  type StoreState,
-} from '../../tables/rows.ts';
+import { type Entry, parseData, type StoreState } from '../../tables/rows.ts';
 import type { Tables } from '../../tables/schema.ts';
 
 /** Rows per statement. */
@@ -21,8 +14,6 @@ export interface OwnedState {
   /** Its maps of actors and idempotency keys are empty. */
   store: StoreState;
   notes: HeaderNotes;
-  /** The number of keys in the current generation. */
-  keyCount: number;
   /** Approximate length of the resident maps as JSON, in characters, plus `keyLength`. */
   length: number;
   /** The latest result of `measureKeys`, plus the length of such keys that this owner has stored since. */
@@ -44,16 +35,6 @@ export async function readOwnedState(
   const pages = readEntries(tables, tables.database.write, `NOT ${IS_KEY_ENTRY}`, PAGE_SIZE);
   for await (const rows of pages) entries.push(...rows.map(parseData<Json>));
   const { state, notes } = decodeState(storage, header, entries);
-  const keyCount = await countKeys(tables, getKeyGenerations(notes.keysSwapped).current);
   const length = entries.reduce((sum, [, key, value]) => sum + measureEntry(key, value), 0);
-  return { store: state, notes, keyCount, length, keyLength: 0 };
-}
-
-async function countKeys({ database, schema, leaseName }: Tables, generation: string) {
-  const [row] = await database.write<{ count: string }>(
-    `SELECT count(*) FROM ${schema}.entries WHERE machine = $1 AND starts_with(data, $2)`,
-    [leaseName, getDataPrefix(generation)],
-    BULK_TIMEOUT_MS,
-  );
-  return Number(row?.count);
+  return { store: state, notes, length, keyLength: 0 };
 }
