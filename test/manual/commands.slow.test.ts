@@ -16,17 +16,10 @@ import {
 } from '../support/markdown.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 import { isThorough } from '../support/runs.ts';
-import { hasChanged } from './changed-files.ts';
+import { isCheckedInEveryRun } from './checked-pages.ts';
 import { Session } from './session.ts';
 
 const root = join(import.meta.dirname, '../..');
-
-/** The pages that run at the smallest test size even if they haven't changed. */
-const QUICK_PAGES = new Set([
-  'docs/tutorials/durable-actor.md',
-  'docs/how-to/operations/backup.md',
-  'machines/flags/README.md',
-]);
 
 /** Commands that need a browser, more processes, other hosts, or earlier runs. Their own tests cover them. */
 const NEEDS_MORE =
@@ -112,8 +105,7 @@ describeOnNats("the manual's commands", () => {
     const { base, executable, prepare, select, isBestFor } = place;
     const pages = handWrittenPages.filter(
       (page) =>
-        (isThorough || QUICK_PAGES.has(page) || (hasChanged(page) && isBestFor(page))) &&
-        select(page).length > 0,
+        (isThorough || (isCheckedInEveryRun(page) && isBestFor(page))) && select(page).length > 0,
     );
 
     it.each(pages)(

@@ -14,7 +14,7 @@ import {
 } from '../support/markdown.ts';
 import { createCliRunner } from '../support/processes/cli-runner.ts';
 import { isThorough } from '../support/runs.ts';
-import { hasChanged } from './changed-files.ts';
+import { isCheckedInEveryRun } from './checked-pages.ts';
 
 const root = join(import.meta.dirname, '../..');
 const { folder, runShell } = createCliRunner();
@@ -27,8 +27,7 @@ const exampleFiles = handWrittenPages.flatMap((page) =>
 const examples = handWrittenPages.flatMap((page) =>
   parseExamples(readPage(page)).map((example, index) => ({
     name: `${page}, command ${index + 1}`,
-    // Statistics change whenever a node changes, so other pages are compared only at full size.
-    comparesAll: isThorough || hasChanged(page),
+    page,
     ...example,
   })),
 );
@@ -50,17 +49,16 @@ describe('documented command output', () => {
     expect(stdout.replace(valueCount, '')).toContain(shown?.text.replace(valueCount, ''));
   }, 60_000);
 
-  it.concurrent.each(named.filter(([, { comparesAll }], index) => comparesAll || index < 3))(
+  it.concurrent.each(named.filter(([, { page }]) => isThorough || isCheckedInEveryRun(page)))(
     '%s prints the documented output',
     async (name, example) => {
       const subfolder = name.replaceAll(/\W+/g, '-');
-      const { file, command, change, comparesAll } = example;
+      const { file, command, change } = example;
       const isNamed = (block: (typeof exampleFiles)[0]) =>
         command.includes(` ${getFileName(block)} `);
       prepareClone(join(folder, subfolder), file ? [file] : exampleFiles.filter(isNamed), change);
       const { stdout } = await runShell(command, subfolder);
-      const isVerdict = (line: string) => /^((IN)?VALID|Challenge) /.test(line);
-      const shown = example.shown.split('\n').filter((line) => comparesAll || isVerdict(line));
+      const shown = example.shown.split('\n');
       const missing = shown.filter((line) => !isPrinted(line, stdout));
       expect({ shown: shown.length > 0, missing, stdout }).toEqual({
         shown: true,
