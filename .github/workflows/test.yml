@@ -54,7 +54,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # The upgrade tests build earlier releases, and the manual's tests compare with a commit.
+          fetch-depth: 0 # The upgrade tests build earlier releases.
       - name: Rotate the Node.js version with each run
         id: node
         run: |

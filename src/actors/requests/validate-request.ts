@@ -12,7 +12,10 @@ import { type PayloadFields, decodePayload } from '../values/serialization.ts';
 import { checkPackedRequest } from '../values/packed-size.ts';
 import { ValueError } from '../values/properties.ts';
 
-/** @throws RpcError if a packed value in a request is malformed, too deeply nested, or expands too much */
+/**
+ * @throws RpcError if a packed value in a request is malformed, is too deeply nested, expands too much,
+ *   or has a client's error of an unknown class
+ */
 export function checkPackedValues(body: { type: string; packed?: unknown; at?: unknown }): void {
   const { type, packed, at } = body; // `at` is the packed state in which a new actor starts.
   if (packed === undefined && at === undefined) return;
@@ -20,12 +23,20 @@ export function checkPackedValues(body: { type: string; packed?: unknown; at?: u
   const packedFields = type === 'start' ? { input: packed, at } : { event: packed };
   for (const [name, text] of Object.entries(packedFields)) {
     if (typeof text !== 'string') continue;
+    let unknownClass: string | undefined;
     try {
       checkPackedRequest(text);
-      decodePayload({ packed: text }); // Only the decoder can tell whether the value is well formed.
+      // Only the decoder can tell whether the value is well formed.
+      decodePayload({ packed: text }, (className) => (unknownClass ??= className));
     } catch (error) {
       throw new RpcError('malformed-request', describePackedError(name, error));
     }
+    // An event from another actor is stored data, whose classes a heap scan finds.
+    if (unknownClass === undefined || type === 'receive') continue;
+    throw new RpcError(
+      'malformed-request',
+      `Unknown error class "${clip(unknownClass)}" in the ${name}. Export that class from the machine's module, or send the error as plain data.`,
+    );
   }
 }
 

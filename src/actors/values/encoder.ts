@@ -1,5 +1,5 @@
 import { detachFromPool } from './buffer-pool.ts';
-import { errorToRecord, GETTERS, METADATA, type Metadata, readGetters } from './errors.ts';
+import { errorToRecord, METADATA } from './errors.ts';
 import { LOST_CLASS_KEY } from './lost-instances.ts';
 import {
   defineOwnProperty,
@@ -29,8 +29,6 @@ export interface EncodeOptions {
   onLoss?(): void;
   /** Whether the plain data of a class instance outside an error gets `LOST_CLASS_KEY`. */
   marksInstances?: boolean;
-  /** Whether an error gets the field `GETTERS`. */
-  sendsGetters?: boolean;
 }
 
 /** A value that `devalue` writes as a custom type. */
@@ -114,13 +112,6 @@ export class Encoder {
       const tagged = remember(new Tagged('Error', record));
       this.#errorDepth++;
       this.#copyProperties(fields, Object.keys(fields), record, relaxed, depth + 1);
-      const { values } = this.#options.sendsGetters && !fields[GETTERS] ? readGetters(value) : {};
-      if (values && Object.keys(values).length > 0) {
-        this.#options.sendsGetters = false; // A getter can create new errors endlessly.
-        record[GETTERS] = this.encode(values, 'bestEffort', depth + 1);
-        this.#options.sendsGetters = true;
-        (metadata as Metadata).kinds[GETTERS] = 'nonEnumerable';
-      }
       this.#errorDepth--;
       record[METADATA] = metadata;
       return tagged;

@@ -17,8 +17,6 @@ import { scanHeapOnce } from './heap-scan.ts';
 export interface ErrorClassId {
   lineage: string;
   sourceLength: number;
-  /** Set if only a request has named the class. It may not exist, so it is never worth a heap scan. */
-  isClaimed?: true;
 }
 
 const SEPARATOR = '<';
@@ -94,11 +92,11 @@ export function isPrivateNodeError({ lineage }: ErrorClassId, stack: unknown): b
 export const getKnownErrorPrototype = (id: ErrorClassId) => findKnownClass(id)?.prototype;
 
 /** Returns the prototype of a class. If the class is missing or ambiguous, returns its nearest known ancestor. */
-export function findErrorPrototype(id: ErrorClassId): object {
+export function findErrorPrototype(id: ErrorClassId, mayScan = true): object {
   const names = id.lineage.split(SEPARATOR);
-  if (!id.isClaimed && !isBuiltIn(names) && !findKnownClass(id)) {
+  if (mayScan && !isBuiltIn(names) && !findKnownClass(id)) {
     // Even if a class with this lineage is exported, the error can belong to a library's class.
-    const [name, isExported] = [removeSuffixes(names[0] ?? ''), listExported(id).length > 0];
+    const [name, isExported] = [getClassName(id), listExported(id).length > 0];
     registerLoadedClasses(scanHeapOnce(id.lineage, name, isExported, [...scanLogs].at(-1)));
   }
   for (; !isBuiltIn(names); names.shift()) {
@@ -111,9 +109,8 @@ export function findErrorPrototype(id: ErrorClassId): object {
 export const hasLineage = (prototype: object, { lineage }: ErrorClassId): boolean =>
   removeSuffixes(identify(prototype).lineage) === removeSuffixes(lineage);
 
-/** Returns whether a class has the names of another one, but different source code. */
-export const isNamesake = (prototype: object, id: ErrorClassId): boolean =>
-  hasLineage(prototype, id) && identify(prototype).sourceLength !== id.sourceLength;
+export const getClassName = ({ lineage }: ErrorClassId): string =>
+  removeSuffixes(lineage.split(SEPARATOR, 1)[0] ?? '');
 
 function findInLineage(id: ErrorClassId): object | null | undefined {
   const [exact, variants] = [getKnownErrorPrototype(id), listVariants(id)];

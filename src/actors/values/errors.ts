@@ -2,9 +2,9 @@ import {
   getBuiltInErrorPrototype,
   type ErrorClassId,
   findErrorPrototype,
+  getClassName,
   getKnownErrorPrototype,
   hasLineage,
-  isNamesake,
   isPrivateNodeError,
   registerErrorPrototype,
 } from './error-classes.ts';
@@ -22,7 +22,7 @@ export const METADATA = 'maelstate.error';
 /** The prefix of fields that stand for `Symbol.for()` keys, which some libraries use to brand their errors. */
 const SYMBOL = 'maelstate.symbol:';
 
-/** The field with the values of a sent error's getters, for a receiver that doesn't know its class. */
+/** The field in which earlier releases stored the getters' values of a sent error whose class they didn't know. */
 export const GETTERS = 'maelstate.getters';
 
 const MAX_LINEAGE_LENGTH = 1000;
@@ -39,6 +39,8 @@ export interface Metadata extends ErrorClassId {
   /** The fields that were not enumerable own properties of the error. */
   kinds: Record<string, 'inherited' | 'nonEnumerable'>;
 }
+
+export type OnUnknownClass = (name: string) => void;
 
 /** The stored class of each restored error. It is written back even if this process doesn't have the class. */
 const storedClasses = new WeakMap<object, ErrorClassId>();
@@ -63,7 +65,7 @@ export function errorToRecord(error: Error, onLoss = () => {}): Record<string, u
       onLoss();
     }
   };
-  for (const key of ['name', 'message', ...readGetters(error).failed]) {
+  for (const key of ['name', 'message', ...listFailingGetters(error)]) {
     if (!Object.hasOwn(error, key)) add(key, 'inherited');
   }
   for (const key of Reflect.ownKeys(error)) {
@@ -75,30 +77,33 @@ export function errorToRecord(error: Error, onLoss = () => {}): Record<string, u
 }
 
 /** Calls the inherited getters on a copy of the error. A getter that reads private fields fails. */
-export function readGetters(error: Error) {
-  const values: Record<string, unknown> = {};
+function listFailingGetters(error: Error): string[] {
   const failed: string[] = [];
   let prototype = Object.getPrototypeOf(error);
   const copy = Object.create(prototype, Object.getOwnPropertyDescriptors(error));
   for (; prototype && prototype !== Error.prototype; prototype = Object.getPrototypeOf(prototype)) {
     for (const [key, { get }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
       try {
-        if (get && key !== '__proto__') values[key] = copy[key];
+        if (get && key !== '__proto__') Reflect.get(copy, key);
       } catch {
         failed.push(key);
       }
     }
   }
-  return { values, failed };
+  return failed;
 }
 
 /**
  * Gives a blank `Error` the class and the properties in a record. The caller creates the error first, because the
  * record can refer back to it.
  *
- * @param isStored `false` for an error in a request, which can name any class
+ * @param onUnknownClass Set for an error in a request, which can name any class, and so never causes a heap scan.
  */
-export function restoreError(error: Error, record: unknown, isStored = true): Error {
+export function restoreError(
+  error: Error,
+  record: unknown,
+  onUnknownClass?: OnUnknownClass,
+): Error {
   if (!isPlainObject(record)) throw new TypeError('Invalid error record');
   const { [METADATA]: metadata, [GETTERS]: getters, ...fields } = record;
   if (metadata === undefined) {
@@ -107,7 +112,7 @@ export function restoreError(error: Error, record: unknown, isStored = true): Er
       defineOwnProperty(error, key, fields[key], key !== 'message');
     return error;
   }
-  const { lineage, sourceLength, kinds, isClaimed } = metadata as Metadata;
+  const { lineage, sourceLength, kinds } = metadata as Metadata;
   if (typeof lineage !== 'string' || lineage.length > MAX_LINEAGE_LENGTH) {
     throw new TypeError('Invalid error class');
   }
@@ -118,7 +123,7 @@ export function restoreError(error: Error, record: unknown, isStored = true): Er
       error,
       getKnownErrorPrototype(id) ?? createSubstitutePrototype(id, fields['code']),
     );
-  else setNearestClass(error, isStored && !isClaimed ? id : { ...id, isClaimed: true }, getters);
+  else setNearestClass(error, id, getters, onUnknownClass);
   delete error.stack;
   const inherited: string[] = [];
   for (const [field, value] of Object.entries(fields)) {
@@ -133,36 +138,26 @@ export function restoreError(error: Error, record: unknown, isStored = true): Er
   return error;
 }
 
-function setNearestClass(error: object, id: ErrorClassId, getters: unknown): void {
-  storedClasses.set(error, id);
-  if (id.lineage.split('<', MAX_LINEAGE_CLASSES + 1).length > MAX_LINEAGE_CLASSES) return;
-  const prototype = findErrorPrototype(id);
-  if (!Reflect.setPrototypeOf(error, prototype) || !id.isClaimed) return;
-  if (hasLineage(prototype, id)) return void storedClasses.delete(error);
-  watchInstanceof();
+/** Gives an error its class, or else the nearest known ancestor. */
+function setNearestClass(
+  error: object,
+  id: ErrorClassId,
+  getters: unknown,
+  onUnknownClass?: OnUnknownClass,
+): void {
+  const isTooDeep = id.lineage.split('<', MAX_LINEAGE_CLASSES + 1).length > MAX_LINEAGE_CLASSES;
+  const prototype = isTooDeep ? Error.prototype : findErrorPrototype(id, !onUnknownClass);
+  Reflect.setPrototypeOf(error, prototype);
+  if (hasLineage(prototype, id)) {
+    // The sender's copy of the class can have other source code, for which a restart would scan the heap.
+    if (onUnknownClass) storedClasses.delete(error);
+    return;
+  }
+  onUnknownClass?.(getClassName(id));
   if (!isPlainObject(getters)) return;
-  // The values are inherited, so the real getters replace them if `instanceof` finds the class.
   const substitute = Object.create(prototype);
   for (const key of Object.keys(getters)) defineOwnProperty(substitute, key, getters[key], false);
   defineOwnProperty(Object.setPrototypeOf(error, substitute), GETTERS, getters, false);
-}
-
-let isWatchingInstanceof = false;
-
-/** Without a heap scan, only `instanceof` itself reveals a class that a module doesn't export. */
-function watchInstanceof(): void {
-  if (isWatchingInstanceof) return;
-  isWatchingInstanceof = true;
-  const original = Error[Symbol.hasInstance];
-  function value(this: ErrorConstructor, candidate: object): boolean {
-    const id = storedClasses.get(candidate);
-    if (id?.isClaimed && original.call(Error, this.prototype) && !isNamesake(this.prototype, id)) {
-      registerErrorPrototype(this.prototype);
-      setNearestClass(candidate, id, Reflect.get(candidate, GETTERS));
-    }
-    return original.call(this, candidate);
-  }
-  Reflect.defineProperty(Error, Symbol.hasInstance, { value, configurable: true });
 }
 
 /**

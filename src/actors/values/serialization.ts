@@ -3,7 +3,7 @@ import { EXACT_NUMBER_PREFIX } from '../../node/wire/json/exact-json.ts';
 import type { Json } from '../../node/wire/json/json-value.ts';
 import { dateToJson } from './date-to-json.ts';
 import { type EncodeOptions, Encoder, type Reducers, Tagged } from './encoder.ts';
-import { restoreError } from './errors.ts';
+import { type OnUnknownClass, restoreError } from './errors.ts';
 import { MAX_EVENT_DEPTH } from './expansion.ts';
 import { flattenCommonData } from './flatten.ts';
 import {
@@ -182,12 +182,12 @@ export function pack(
 /**
  * Deserializes a string produced by `pack`.
  *
- * @param isStored `false` if the text comes from a request. See `restoreError`.
+ * @param onUnknownClass Set if the text comes from a request. See `restoreError`.
  */
 export function unpack(
   text: string,
   revivers: Record<string, (payload: any) => unknown> = {},
-  isStored = true,
+  onUnknownClass?: OnUnknownClass,
 ): any {
   // In a cycle, `devalue` calls a reviver several times, at first with an incomplete payload. So each payload gets
   // one blank object, which is filled in after parsing.
@@ -200,7 +200,7 @@ export function unpack(
     if (!blanks.has(payload)) blanks.set(payload, { blank: create(), fill });
     return blanks.get(payload)?.blank;
   };
-  const fillError = (blank: Error, record: unknown) => restoreError(blank, record, isStored);
+  const fillError = (blank: Error, record: unknown) => restoreError(blank, record, onUnknownClass);
   const value = parse(text, {
     ...revivers,
     Error: (record) => defer(record, () => new Error(), fillError),
@@ -251,7 +251,7 @@ export function encodePayload(name: 'event' | 'input', value: unknown): object {
   if (value === undefined) return {};
   if (isPlainJson(value)) return { [name]: value };
   try {
-    return { packed: pack(value, {}, { sendsGetters: true }) };
+    return { packed: pack(value) };
   } catch (error) {
     const { shortPath, message } = ValueError.at('', error);
     throw new TypeError(`Cannot serialize ${name}${shortPath}: ${message}`, { cause: error });
@@ -265,7 +265,12 @@ export interface PayloadFields {
   packed?: string;
 }
 
-/** Returns the event or input of a request, unpacking it if necessary. */
-export function decodePayload(body: PayloadFields): unknown {
-  return body.packed === undefined ? (body.event ?? body.input) : unpack(body.packed, {}, false);
+/** Returns the event or input of a request, unpacking it if necessary. See `checkPackedValues` for its validation. */
+export function decodePayload(
+  body: PayloadFields,
+  onUnknownClass: OnUnknownClass = () => {},
+): unknown {
+  return body.packed === undefined
+    ? (body.event ?? body.input)
+    : unpack(body.packed, {}, onUnknownClass);
 }
