@@ -7,12 +7,8 @@ import type { AsyncLocalStorage } from 'node:async_hooks';
 interface ErrorBoundary {
   /** Called with each error that the code doesn't catch. */
   take(error: unknown): void;
-  /**
-   * Called if the code terminates the process.
-   *
-   * @param cause The exit code or the signal name.
-   */
-  onExit?(cause: number | string): void;
+  /** Called if the code calls `process.exit`. */
+  onExit?(code: number): void;
 }
 
 /**
@@ -26,16 +22,6 @@ const STORAGE_KEY = Symbol.for('maelstate.owners');
  */
 const asyncHooks = (globalThis.process?.getBuiltinModule?.('node:async_hooks') ??
   {}) as typeof import('node:async_hooks') & { [STORAGE_KEY]?: AsyncLocalStorage<ErrorBoundary> };
-
-/** The numbers of the signals that terminate a process. */
-const FATAL_SIGNALS: Record<string, number> = {
-  SIGHUP: 1,
-  SIGINT: 2,
-  SIGQUIT: 3,
-  SIGABRT: 6,
-  SIGKILL: 9,
-  SIGTERM: 15,
-};
 
 let isProcessPatched = false;
 
@@ -75,23 +61,10 @@ export async function runWithErrorBoundary(
 /**
  * Patches `process` to route uncaught errors to their error boundary before any process listener
  * sees them. Errors outside a boundary are unaffected. Also notifies a boundary when its code calls
- * `exit`, `abort`, or `kill` on this process.
+ * `process.exit`.
  */
 function patchProcess(storage: AsyncLocalStorage<ErrorBoundary>): void {
-  const { emit, abort, kill } = process;
-  process.abort = () => {
-    storage.getStore()?.onExit?.('SIGABRT');
-    return abort();
-  };
-  process.kill = (pid, signal = 'SIGTERM') => {
-    const name = Object.keys(FATAL_SIGNALS).find(
-      (signalName) => signalName === signal || FATAL_SIGNALS[signalName] === signal,
-    );
-    // 0 and negative PIDs address process groups.
-    const targetsThisProcess = [process.pid, 0, -process.pid].includes(pid);
-    if (targetsThisProcess && name !== undefined) storage.getStore()?.onExit?.(name);
-    return kill.call(process, pid, signal);
-  };
+  const { emit } = process;
   process.emit = function (this: NodeJS.Process, ...args: [string, ...unknown[]]) {
     const [event, value] = args;
     if (event === 'exit') storage.getStore()?.onExit?.(value as number);

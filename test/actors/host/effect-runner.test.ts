@@ -16,10 +16,6 @@ import {
 } from '../../support/actors/actor-host-fixture.ts';
 import { runs } from '../../support/runs.ts';
 
-// These mocks let the code under test try to terminate the process without ending the test run.
-jest.spyOn(process, 'kill').mockReturnValue(true);
-jest.spyOn(process, 'abort').mockImplementation((() => {}) as never);
-
 const directory = mkdtempSync(join(tmpdir(), 'calls-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -194,44 +190,33 @@ test.each([
   expect(() => actorsNode(machine, actorStore, 'shop', { limits: limits as never })).toThrow(text);
 });
 
-test.each([
-  // Emits the same event as `process.exit`, without exiting.
-  ['with exit code 7', () => process.emit('exit', 7)],
-  ['with signal SIGKILL', () => process.kill(process.pid, 'SIGKILL')],
-  ['with signal SIGTERM', () => process.kill(process.pid, 15)],
-  ['with signal SIGABRT', () => process.abort()],
-])(
-  'a callback that terminated the process %s fails its actor after the restart, and runs again on retry',
-  async (cause, terminate) => {
-    const ignore = () => {};
-    process.on('SIGHUP', ignore);
-    let startCount = 0;
-    const work = fromCallback(() => {
-      startCount++;
-      if (startCount === 1) terminate();
-    });
-    const machine = setup({ actors: { work } }).createMachine({
-      initial: 'idle',
-      states: { idle: { on: { go: 'working' } }, working: { invoke: { src: 'work' } } },
-    });
-    const fixture = new ActorHostFixture(machine);
-    fixture.directory = directory;
-    fixture.restart();
-    await fixture.send('guilty', { type: 'go' });
-    expect(fixture.logs).toEqual([`guilty: "work" is terminating the process ${cause}`]);
-    fixture.restart();
-    await fixture.pass(0);
-    expect(fixture.view('guilty')).toMatchObject({
-      status: 'error',
-      error: `"work" was not run again because it terminated the process ${cause}`,
-    });
-    expect(startCount).toBe(1);
-    expect(readdirSync(directory)).toEqual([]);
-    await fixture.retry('guilty');
-    expect(startCount).toBe(2);
-    process.off('SIGHUP', ignore);
-  },
-);
+test('a callback that exited the process fails its actor after the restart, and runs again on retry', async () => {
+  const cause = 'with exit code 7';
+  let startCount = 0;
+  const work = fromCallback(() => {
+    startCount++;
+    if (startCount === 1) process.emit('exit', 7); // As `process.exit` does, but without exiting.
+  });
+  const machine = setup({ actors: { work } }).createMachine({
+    initial: 'idle',
+    states: { idle: { on: { go: 'working' } }, working: { invoke: { src: 'work' } } },
+  });
+  const fixture = new ActorHostFixture(machine);
+  fixture.directory = directory;
+  fixture.restart();
+  await fixture.send('guilty', { type: 'go' });
+  expect(fixture.logs).toEqual([`guilty: "work" is terminating the process ${cause}`]);
+  fixture.restart();
+  await fixture.pass(0);
+  expect(fixture.view('guilty')).toMatchObject({
+    status: 'error',
+    error: `"work" was not run again because it terminated the process ${cause}`,
+  });
+  expect(startCount).toBe(1);
+  expect(readdirSync(directory)).toEqual([]);
+  await fixture.retry('guilty');
+  expect(startCount).toBe(2);
+});
 
 /** Creates a mailing that spawns `count` calls for each `add`, with the event's `id` as input. */
 function createMailing(

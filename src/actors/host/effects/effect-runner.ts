@@ -80,7 +80,7 @@ export class EffectRunner {
       fail(new Error(`"${name}" was not run again because it terminated ${describeExit(cause)}`));
       return Promise.resolve();
     }
-    const onExit = (exitCause: number | string) => {
+    const onExit = (exitCause: number) => {
       logActor(actor, `"${name}" is terminating ${describeExit(exitCause)}`, 'error');
       thisProcess.wasTerminatedByWork = true;
       this.#exitRecords.add(key, exitCause);
@@ -192,13 +192,13 @@ const describeExit = (cause: number | string) =>
   `the process with ${typeof cause === 'number' ? 'exit code' : 'signal'} ${cause}`;
 
 /**
- * Records the invocations that terminated the process, for example by calling `process.exit`.
+ * Records the invocations that terminated the process by calling `process.exit`.
  * Re-executing one after a restart would cause a crash loop that takes down every actor. Without a
  * data directory, no actor survives a restart, so nothing is written.
  */
 class ProcessExitRecords {
   readonly #path: string | undefined;
-  /** The exit code or signal name, by invocation key. */
+  /** The exit code by invocation key, or a signal's name that an earlier release recorded. */
   readonly #causes = new Map<string, number | string>();
 
   constructor(dataDir: string | undefined) {
@@ -210,7 +210,7 @@ class ProcessExitRecords {
   }
 
   /** Records an invocation. This runs during process exit, so it must be synchronous. */
-  add(key: string, cause: number | string): void {
+  add(key: string, cause: number): void {
     this.#causes.set(key, cause);
     this.#write();
   }
