@@ -1,5 +1,5 @@
 import { defineService, type Moment, request, RpcError, Type, VersionedMap } from 'maelstate/raft';
-import { type Charts, registerChartVersion } from './charts.ts';
+import { type Charts, getUsedVersions, registerChartVersion } from './charts.ts';
 import {
   type Arrival,
   type DeliveriesState,
@@ -129,7 +129,11 @@ export default defineService({
     run: (state, { token, ...chartVersion }, { version }) => {
       if (token !== state.token) return { state, reply: createStaleTokenError(state) };
       if (version < SINCE_VERSION.pastVersions) delete chartVersion.past;
-      const charts = registerChartVersion(state.charts, chartVersion, state.actors);
+      const charts = registerChartVersion(
+        state.charts,
+        chartVersion,
+        getUsedVersions(state.actors),
+      );
       return { state: { ...state, charts }, reply: {} };
     },
     forget: (state, _, moment) => ({ state: applyErasure(state, moment, true), reply: {} }),

@@ -28,19 +28,31 @@ export type Version = Omit<ChartVersion, 'after'> & Pick<Charts, 'past'>;
 
 /** The part of a stored actor that is read here. */
 interface VersionedActor {
-  chart?: number;
-  before?: { chart?: number };
+  chart?: number | undefined;
+  before?: { chart?: number | undefined } | undefined;
 }
 
 interface ActorCollection {
   forEach(visit: (actor: VersionedActor) => void): void;
 }
 
-/** Makes a machine version current, and removes versions that are no longer needed. */
+/** Returns the numbers of the versions that actors use. 0 stands for an actor without a number. */
+export function getUsedVersions(actors: ActorCollection): Set<number> {
+  const used = new Set<number>();
+  // A retry of a failed actor returns to its state `before` the failure, so that version is in use too.
+  actors.forEach((actor) => used.add(actor.chart ?? 0).add((actor.before ?? actor).chart ?? 0));
+  return used;
+}
+
+/**
+ * Makes a machine version current, and removes versions that are no longer needed.
+ *
+ * @param used See `getUsedVersions`.
+ */
 export function registerChartVersion(
   { current, all, past: stored }: Charts = { current: 0, all: {} },
   { chart, renamed, past = stored }: Version,
-  actors: ActorCollection,
+  used: Iterable<number>,
 ): Charts {
   const versions = listVersions(all);
   const isSame = (version: ChartVersion) => version.chart === chart;
@@ -51,7 +63,7 @@ export function registerChartVersion(
   const [after] = versions.findLast(([, version]) => isSame(version)) ?? [current];
   const next = existing?.[0] ?? Math.max(0, ...versions.map(([number]) => number)) + 1;
   const added = { [next]: { chart, renamed, after }, ...all };
-  return { current: next, all: pruneVersions(added, next, actors), ...(past && { past }) };
+  return { current: next, all: pruneVersions(added, next, used), ...(past && { past }) };
 }
 
 const listVersions = (all: Charts['all']): [number, ChartVersion][] =>
@@ -60,13 +72,10 @@ const listVersions = (all: Charts['all']): [number, ChartVersion][] =>
 function pruneVersions(
   all: Charts['all'],
   current: number,
-  actors: ActorCollection,
+  usedByActors: Iterable<number>,
 ): Charts['all'] {
   const [first] = Object.keys(all).map(Number);
-  const used = new Set([current]);
-  actors.forEach((actor) => {
-    for (const { chart = first } of [actor, actor.before ?? actor]) used.add(chart as number);
-  });
+  const used = new Set([current, ...Array.from(usedByActors, (number) => number || first)]);
   const retained = new Map(listVersions(all));
   for (const [number, { renamed, after }] of listVersions(all).toReversed()) {
     if (used.has(number)) continue;

@@ -4,7 +4,7 @@ import { fromPromise, raise, spawnChild } from 'xstate';
 import type { Renamed } from '../../../src/actors/api/machine-module.ts';
 import { listVersionsToRegister } from '../../../src/actors/migration/versions/marker-version.ts';
 import { serializeMachineVersion } from '../../../src/actors/migration/versions/versions.ts';
-import { registerChartVersion } from '../../../src/actors/store/charts.ts';
+import { getUsedVersions, registerChartVersion } from '../../../src/actors/store/charts.ts';
 import { ActorHostFixture } from '../../support/actors/actor-host-fixture.ts';
 import { createOrder, deploy } from '../../support/actors/deployments.ts';
 import { runs } from '../../support/runs.ts';
@@ -204,7 +204,7 @@ test('the records survive a change of leader between a marker and its version', 
   const { state } = service.fixture;
   const version = serializeMachineVersion(service.createVersion(original));
   const [marker] = listVersionsToRegister(state.charts, version);
-  const charts = registerChartVersion(state.charts, marker!, state.actors);
+  const charts = registerChartVersion(state.charts, marker!, getUsedVersions(state.actors));
   service.fixture.state = { ...state, charts };
   await service.deploy(original);
   await service.startActors(original);

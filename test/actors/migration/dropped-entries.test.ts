@@ -88,7 +88,7 @@ test('removing unused versions never starts a wait', () => {
         2: { ...serialize(`${second}x`, entries), after: 1 },
         3: { ...last, after: 2 },
       };
-      const pruned = registerChartVersion({ current: 3, all }, last, [{ chart: 1 }]);
+      const pruned = registerChartVersion({ current: 3, all }, last, [1]);
       expect(Object.keys(pruned.all)).toEqual(['1', '3']);
       const listBlocked = (charts: Charts) =>
         names.filter((name) =>

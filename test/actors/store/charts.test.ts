@@ -1,6 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import actorStore from '../../../src/actors/store/actors.ts';
-import { type Charts, registerChartVersion } from '../../../src/actors/store/charts.ts';
+import {
+  type Charts,
+  getUsedVersions,
+  registerChartVersion,
+} from '../../../src/actors/store/charts.ts';
 import { createRaftMachine } from '../../../src/replication/raft/machine.ts';
 import { VersionedMap } from '../../../src/replication/collections/versioned-map.ts';
 import type { NodeProgram } from '../../../src/node/api/define-node.ts';
@@ -15,7 +19,7 @@ function registerVersions(
   const map = VersionedMap.of(actors.map((actor, id) => [`${id}`, actor] as const));
   let charts: Charts | undefined;
   for (const [chart, renamed = ''] of versions)
-    charts = registerChartVersion(charts, { chart, renamed }, map);
+    charts = registerChartVersion(charts, { chart, renamed }, getUsedVersions(map));
   return charts as Charts;
 }
 const listRetained = ({ all }: Charts) =>

@@ -12,6 +12,9 @@ import { checkShardCount, listShards } from './layout.ts';
  * shards, the numbered versions are in the machine's own row, which all shards share.
  */
 
+/** An attempt fails only if another one succeeds, and each of at most 16 shards registers twice after a takeover. */
+const MAX_ATTEMPTS = 100;
+
 /**
  * Makes this process's machine version current. If `used` is given, it retains only those versions
  * and the version that a rollback needs.
@@ -21,14 +24,11 @@ export function registerMachineVersion(
   charts: Charts | undefined,
   used: readonly number[] = Object.keys(charts?.all ?? {}).map(Number),
 ): Charts {
-  // `registerChartVersion` retains the versions of the actors that it gets, so each used version
-  // needs a placeholder. 0 stands for an actor without a version number.
-  const actors = used.map((chart) => (chart === 0 ? {} : { chart }));
   const predecessor = charts && findVersionBeforeRenames(charts);
-  if (predecessor) actors.push({ chart: predecessor });
+  const retained = predecessor ? [...used, predecessor] : used;
   let next = charts;
   for (const version of listVersionsToRegister(charts, machineVersion))
-    next = registerChartVersion(next, version, actors);
+    next = registerChartVersion(next, version, retained);
   return next as Charts;
 }
 
@@ -66,7 +66,7 @@ export async function readShardNotes(tables: Tables) {
  */
 export async function registerSharedVersion(tables: Tables, storage: ActorStorage) {
   const { database, schema, machine } = tables;
-  for (;;) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const { seq, header, notes } = await readShardNotes(tables);
     const isChecked = notes.every(({ migratedTo }) => migratedTo === storage.migrationKey);
     const used = isChecked ? notes.flatMap(({ usedCharts = [] }) => usedCharts) : undefined;
@@ -79,4 +79,7 @@ export async function registerSharedVersion(tables: Tables, storage: ActorStorag
     );
     if (updated.length > 0) return charts;
   }
+  throw new Error(
+    `Cannot register the version of "${machine}", because other processes changed its row ${MAX_ATTEMPTS} times in a row`,
+  );
 }

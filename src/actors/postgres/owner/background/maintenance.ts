@@ -2,6 +2,7 @@ import { sleep } from '../../connection/timing.ts';
 import type { ActorHost } from '../../../host/actor-host.ts';
 import { forEachChunked } from '../../../queries/for-each-chunked.ts';
 import { WAKE_ON_TAKEOVER } from '../../../state/persisted-actor.ts';
+import { getUsedVersions } from '../../../store/charts.ts';
 import {
   readShardNotes,
   registerMachineVersion,
@@ -151,9 +152,7 @@ export class Maintenance {
     await this.#scans.visitActors(tables, async (page) => {
       owner.signal.throwIfAborted();
       if (!isIndexed) await addWakeups(tables, page);
-      // A retry of a failed actor returns to its state `before` the failure, so that version is in use too.
-      for (const [, actor] of page)
-        usedCharts.add(actor.chart ?? 0).add((actor.before ?? actor).chart ?? 0);
+      for (const number of getUsedVersions(page.map(([, actor]) => actor))) usedCharts.add(number);
       await this.#migrate(page);
     });
     await this.#keysImported;
