@@ -17,6 +17,13 @@ import { createMissingStateError } from './resolve-states.ts';
 /** XState's persisted `historyValue`: the recorded states, by the ID of their history state. */
 type HistoryValue = Record<string, { id: string }[]>;
 
+/** A history state of the old version, and the states that it recorded. */
+interface RecordedHistory {
+  path: StateKeyPath;
+  isDeep: boolean;
+  states: { id: string; path: StateKeyPath | undefined }[];
+}
+
 /**
  * Maps the states recorded by each history state to the next machine version.
  *
@@ -24,50 +31,72 @@ type HistoryValue = Record<string, { id: string }[]>;
  *   deep and needs more detail
  */
 export function migrateHistoryValue(before: object, change: MachineChange): HistoryValue {
-  const { old, next, oldPrefix } = change;
+  const { old, next } = change;
+  if (!hasHistory(next.root)) return {};
   const paths = new Map(
     listDescendantPaths(old.root).map((path) => [getOutlineStateId(old, path), path]),
   );
   const migratedValue: HistoryValue = {};
   for (const [id, states] of Object.entries(before as HistoryValue)) {
-    const historyPath = paths.get(id);
-    if (!historyPath || !hasHistory(next.root)) continue;
-    const parent = historyPath.slice(0, -1);
-    const newParentPath = migrateStatePath(parent, change);
-    const name = oldPrefix + historyPath.join('.');
-    if (newParentPath === undefined)
-      throw createMissingStateError(parent, change, ', for which the actor has recorded history');
-    const wasDeep = getStateOutline(old, historyPath)?.type === 'deep';
-    const moved = findMovedHistory(historyPath, paths.get(states[0]?.id ?? '') ?? [], change);
-    const targets = newParentPath ? listHistoryStates(next, newParentPath) : [];
-    for (const targetPath of moved ? [...targets, moved] : targets) {
-      const type = getStateOutline(next, targetPath)?.type;
-      const target = getOutlineStateId(next, targetPath);
-      const isRecorded = Object.hasOwn(migratedValue, target);
-      if (isRecorded && targetPath === moved) continue;
-      const isSameDepth = (type === 'deep') === wasDeep;
-      if (isRecorded && !isSameDepth) continue; // A history state of the same depth takes precedence.
-      const newPaths = states.flatMap((state) => {
-        const path = paths.get(state.id);
-        const newPath = path && migrateStatePath(path, change);
-        if (newPath === null) return [];
-        if (!newPath) {
-          const reason = ', which the actor can return to through a history state';
-          throw createMissingStateError(path ?? [state.id], change, reason);
-        }
-        if (type === 'deep' && !wasDeep && getStateOutline(next, newPath)?.states) {
-          throw new MigrationMismatchError(
-            name,
-            `doesn't need deep history for ${historyPath.join('.')}, which recorded ${newPath.join('.')} but not its child states`,
-          );
-        }
-        return [type === 'shallow' ? newPath.slice(0, targetPath.length) : newPath];
-      });
-      const ids = new Set(newPaths.map((path) => getOutlineStateId(next, path)));
-      if (ids.size > 0) migratedValue[target] = Array.from(ids, (stateId) => ({ id: stateId }));
+    const path = paths.get(id);
+    if (!path) continue;
+    const history = {
+      path,
+      isDeep: getStateOutline(old, path)?.type === 'deep',
+      states: states.map((state) => ({ id: state.id, path: paths.get(state.id) })),
+    };
+    for (const target of listTargets(history, change)) {
+      const targetId = getOutlineStateId(next, target.path);
+      if (Object.hasOwn(migratedValue, targetId) && !target.takesPrecedence) continue;
+      const ids = mapRecordedStates(history, target.path, change);
+      if (ids.length > 0) migratedValue[targetId] = ids.map((stateId) => ({ id: stateId }));
     }
   }
   return migratedValue;
+}
+
+/**
+ * Lists the history states of the next version that get a history's states. A history state of the
+ * same parent and depth takes precedence over states that another history has provided.
+ */
+function listTargets({ path, isDeep, states }: RecordedHistory, change: MachineChange) {
+  const parent = path.slice(0, -1);
+  const newParent = migrateStatePath(parent, change);
+  if (newParent === undefined)
+    throw createMissingStateError(parent, change, ', for which the actor has recorded history');
+  const targets = (newParent ? listHistoryStates(change.next, newParent) : []).map((target) => ({
+    path: target,
+    takesPrecedence: (getStateOutline(change.next, target)?.type === 'deep') === isDeep,
+  }));
+  const moved = findMovedHistory(path, states[0]?.path ?? [], change);
+  return moved ? [...targets, { path: moved, takesPrecedence: false }] : targets;
+}
+
+/** Returns the IDs that the history state `target` records in place of a history's states. */
+function mapRecordedStates(
+  history: RecordedHistory,
+  target: StateKeyPath,
+  change: MachineChange,
+): string[] {
+  const { next, oldPrefix } = change;
+  const type = getStateOutline(next, target)?.type;
+  const ids = history.states.flatMap(({ id, path }) => {
+    const newPath = path && migrateStatePath(path, change);
+    if (newPath === null) return [];
+    if (!newPath) {
+      const reason = ', which the actor can return to through a history state';
+      throw createMissingStateError(path ?? [id], change, reason);
+    }
+    if (type === 'deep' && !history.isDeep && getStateOutline(next, newPath)?.states) {
+      const name = history.path.join('.');
+      throw new MigrationMismatchError(
+        oldPrefix + name,
+        `doesn't need deep history for ${name}, which recorded ${newPath.join('.')} but not its child states`,
+      );
+    }
+    return getOutlineStateId(next, type === 'shallow' ? newPath.slice(0, target.length) : newPath);
+  });
+  return [...new Set(ids)];
 }
 
 /** Finds a history state by `renamed`, or else as a new state next to the state that it recorded. */
