@@ -1,4 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
+import { serve } from 'maelstate/service';
 import { createMachine } from 'xstate';
 import { ServiceClient } from '../../src/service/client/service-client.ts';
 import { createLocalTransport } from '../../src/service/raft/local-client.ts';
@@ -37,7 +38,8 @@ async function forward(reasons: Reason[], fields = {}, keys: unknown[] = []): Pr
       const reason = reasons[keys.push(key) - 1] ?? reasons.at(-1);
       if (typeof reason === 'number') {
         const code = ageMs === undefined ? errorCodes.abort : errorCodes.timeout;
-        return { type: 'error', code, text: formatRejection(key, Date.now() + reason) };
+        const details = { rejected_key: key, now: Date.now() + reason };
+        return { type: 'error', code, text: '', details };
       }
       return { type: 'error', code: errorCodes[reason as ErrorName], text: '' };
     },
@@ -81,7 +83,19 @@ test.each<[Reason[], object, number, ErrorName]>([
   },
 );
 
-test('a client learns the time of the service from one rejection', async () => {
+test("the rejection of a key's time has the key and the service's time in its details", async () => {
+  const boxes = await serve(createMachine({ id: 'box', on: { put: {} } }), { log: () => {} });
+  const startedAt = Date.now();
+  const key = generateKey(startedAt - 60_000);
+  const body = JSON.stringify({ id: '1', event: { type: 'put' }, key });
+  const request = new Request('http://localhost/send', { method: 'POST', body });
+  const { details }: any = await (await boxes.fetch(request, () => true)).json();
+  await boxes.close();
+  expect(details.rejected_key).toBe(key);
+  expect(details.now).toBeGreaterThan(startedAt - 10_000);
+});
+
+test('a client learns the time of the last release from the text of one rejection', async () => {
   const keys: string[] = [];
   const call = async ({ key }: Body) => {
     const now = Date.now() - 60_000;

@@ -2,6 +2,7 @@ import type { Log } from '../../node/api/log.ts';
 import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
 import { isRpcError, RpcError } from '../../node/api/rpc-error.ts';
 import type { Body } from '../../node/wire/message.ts';
+import { getDetailsField } from '../../node/wire/error-details.ts';
 import { getRejectionTime, KeyClock } from '../../service/common/unique-id.ts';
 import { ACTOR_COMMANDS, rulesOutEarlierAttempts } from '../../service/common/retry-outcome.ts';
 import { ActorReader, type ActorStore } from './actor-reader.ts';
@@ -187,7 +188,8 @@ export class ActorRequestHandler {
       return { type: `${body.type}_ok`, ...payload };
     } catch (thrown) {
       const error = isRpcError(thrown) ? thrown : new RpcError('crash', getErrorMessage(thrown));
-      const reply = { type: 'error', code: error.code, text: maskUserInfo(error.message) };
+      const text = maskUserInfo(error.message);
+      const reply = { type: 'error', code: error.code, text, ...getDetailsField(error) };
       // Forwarded attempts can overtake each other. An in-process client would otherwise assume
       // that the owner has already seen its earlier attempt.
       return isRetry && this.#hasForwardedCommand ? { ...reply, mayReorder: true } : reply;

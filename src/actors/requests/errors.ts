@@ -1,6 +1,7 @@
 import type { AnyStateMachine, StateValue } from 'xstate';
 import { definesState } from '../../node/statechart/paths.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
+import { withDetails } from '../../node/wire/error-details.ts';
 import { clip } from '../../node/wire/quote.ts';
 import { formatRejection } from '../../service/common/unique-id.ts';
 import type { ActorCommand } from './actor-requests.ts';
@@ -27,7 +28,8 @@ export function createKeyTimeError({ id, key }: ActorCommand, now: number, isFir
   const text = isFirst
     ? `Actor "${id}" did not process the request, because its generated idempotency key doesn't have the service's time. Send the request again. ${rejection}`
     : `The service can't tell from the generated idempotency key whether actor "${id}" has processed this request. Check the actor's state before you send it again. ${rejection}`;
-  return isFirst ? new RpcError('abort', text) : new EvictedKeyError('timeout', text);
+  const error = isFirst ? new RpcError('abort', text) : new EvictedKeyError('timeout', text);
+  return withDetails(error, { rejected_key: key, now: Math.floor(now) });
 }
 
 /** Creates the error for an actor that was never created or was deleted. */

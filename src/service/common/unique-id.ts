@@ -1,4 +1,5 @@
 import { isRpcError, type RpcError } from '../../node/api/rpc-error.ts';
+import { getDetailsField } from '../../node/wire/error-details.ts';
 
 /**
  * Random suffix, generated once because generating it adds about 10% to the cost of an event.
@@ -36,16 +37,20 @@ export const KEY_TOLERANCE_MS = 10_000;
 
 const MAX_REPLACED_KEYS = 3;
 
-/**
- * Ends the text of a rejection, because an older node forwards only an error's code and text. No machine's
- * error can be mistaken for it, because a machine doesn't know the key.
- */
+/** Ends the text of a rejection. The last release reads only this text, and sends and forwards no `details`. */
 export const formatRejection = (key: unknown, now: number | ''): string =>
   `Key ${key} was rejected at ${now}`;
 
-/** Returns the owner's time if the error rejects this key for its time, or else `NaN`. */
-export const getRejectionTime = (key: unknown, error: unknown): number =>
-  isRpcError(error) ? parseInt(error.message.split(formatRejection(key, ''))[1] ?? '') : NaN;
+/**
+ * Returns the owner's time if the error rejects this key for its time, or else `NaN`. No machine's
+ * error can be mistaken for a rejection, because a machine doesn't know the key.
+ */
+export function getRejectionTime(key: unknown, error: unknown): number {
+  if (!isRpcError(error)) return NaN;
+  const { details } = getDetailsField(error);
+  if (details) return details['rejected_key'] === key ? Number(details['now']) : NaN;
+  return parseInt(error.message.split(formatRejection(key, ''))[1] ?? '');
+}
 
 /** Gives generated keys the service's time, which it learns from the owner's rejections. */
 export class KeyClock {

@@ -16,7 +16,6 @@ import {
   emptyClientSessions,
   findCachedReply,
 } from '../../../src/replication/raft/state/client-sessions.ts';
-import { parseExpiry } from '../../../src/replication/raft/state/session-generations.ts';
 import { ServiceClient } from '../../../src/service/client/service-client.ts';
 import type { ClientTransport } from '../../../src/service/client/transports/client-transport.ts';
 import { LocalRequests } from '../../../src/service/common/local-requests.ts';
@@ -178,7 +177,8 @@ test.each([-3_600_000, 3_600_000])(
     const headers = { 'maelstate-client': 'a--generation-0', 'maelstate-request': '1' };
     const body = '{"by":1,"first_incomplete":1,"repeated_after_ms":1}';
     const reply: any = await (await forward('/add', { method: 'POST', headers, body })).json();
-    expect(parseExpiry(0, reply.text)?.ageMs).toBeLessThan(performance.now() - startedAt);
+    expect(reply.details).toMatchObject({ expired_generation: 0, generation: expect.any(Number) });
+    expect(reply.details.age_ms).toBeLessThan(performance.now() - startedAt);
   },
   120_000,
 );

@@ -1,4 +1,5 @@
 import type { Body } from '../../wire/message.ts';
+import { withDetails } from '../../wire/error-details.ts';
 import { RpcError } from '../rpc-error.ts';
 
 /**
@@ -8,5 +9,6 @@ import { RpcError } from '../rpc-error.ts';
  */
 export function unwrapReply({ type, in_reply_to: _reply, msg_id: _id, ...payload }: Body): object {
   if (type !== 'error') return payload;
-  throw new RpcError(Number(payload['code']), String(payload['text']));
+  const { code, text, details } = payload;
+  throw withDetails(new RpcError(Number(code), String(text)), details);
 }

@@ -1,6 +1,6 @@
 import { type Json, RpcError } from 'maelstate';
 import { VersionedMap } from '../../collections/versioned-map.ts';
-import { formatExpiry, parseGeneration } from './session-generations.ts';
+import { formatExpiry, parseGeneration, withEviction } from './session-generations.ts';
 
 /*
  * Client sessions, which make retries idempotent even when a retry goes to a different node. A
@@ -140,7 +140,8 @@ export function checkGeneration(
     return undefined;
   const ageMs = Math.max(0, Math.floor(now - forgottenAt));
   const eviction = { generation: Math.ceil(forgottenAt), ageMs };
-  return new RpcError('timeout', formatExpiry(parseGeneration(id), eviction));
+  const expired = parseGeneration(id);
+  return withEviction(new RpcError('timeout', formatExpiry(expired, eviction)), expired, eviction);
 }
 
 /**
