@@ -8,7 +8,7 @@ import {
   cacheReply,
   emptyClientSessions,
   findCachedReply,
-} from '../../src/replication/raft/state/client-sessions.ts';
+} from '../../src/replication/raft/state/sessions/client-sessions.ts';
 import { ValueError } from '../../src/actors/values/properties.ts';
 
 /** Matches a shortened text that has only whole characters. */

@@ -3,7 +3,7 @@ import { RpcError } from '../../node/api/rpc-error.ts';
 import {
   splitIntoBatches,
   estimateJsonLength,
-} from '../../replication/raft/state/estimate-json-length.ts';
+} from '../../replication/raft/state/size/estimate-json-length.ts';
 import { MAX_BATCH_LENGTH } from '../state/change-size.ts';
 import { getErrorMessage } from '../masking/describe-error.ts';
 import type { HostedActorsState } from '../state/stored-state.ts';

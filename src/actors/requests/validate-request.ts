@@ -9,7 +9,7 @@ import { RpcError } from '../../node/api/rpc-error.ts';
 import { clip } from '../../node/wire/quote.ts';
 import { getErrorMessage } from '../masking/describe-error.ts';
 import { type PayloadFields, decodePayload } from '../values/serialization.ts';
-import { checkPackedRequest } from '../values/packed-size.ts';
+import { checkPackedRequest } from '../values/packed/packed-size.ts';
 import { ValueError } from '../values/properties.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { estimateJsonLength } from '../../replication/raft/state/estimate-json-length.ts';
+import { estimateJsonLength } from '../../replication/raft/state/size/estimate-json-length.ts';
 import type { PersistedChange } from './stored-state.ts';
 import type { PersistedActor } from './persisted-actor.ts';
 

@@ -1,6 +1,6 @@
 import type { AnyActorRef, AnyEventObject, AnyMachineSnapshot, Subscription } from 'xstate';
 import { bindErrorBoundary } from '../../node/runtime/error-boundary.ts';
-import { lend } from '../values/working-copy.ts';
+import { lend } from '../values/copies/working-copy.ts';
 
 /** The callbacks of one call to `subscribe` or `on`. */
 export interface Subscriber {

@@ -4,7 +4,7 @@ import { RpcError } from '../../node/api/rpc-error.ts';
 import { isPlainJson, pack, unpack } from '../values/serialization.ts';
 import type { Definition, Delivery, SentEvent } from '../store/deliveries.ts';
 import { isActor } from '../values/is-actor.ts';
-import { checkPackedSize } from '../values/packed-size.ts';
+import { checkPackedSize } from '../values/packed/packed-size.ts';
 import { ValueError } from '../values/properties.ts';
 import type { Reference } from '../api/reference.ts';
 import { getSlot } from './slot.ts';

@@ -11,8 +11,8 @@ import type { ActorHooks, CustomAction } from '../../node/xstate/intercept-actor
 import { getParentActor, isPromiseLogic, isStateMachine } from '../../node/xstate/internals.ts';
 import { findSizeProblem, serializeOutgoingEvent } from '../state/delivery.ts';
 import type { SentEvent } from '../store/deliveries.ts';
-import { type Copies, copyData } from '../values/copy-data.ts';
-import { reclaim } from '../values/working-copy.ts';
+import { type Copies, copyData } from '../values/copies/copy-data.ts';
+import { reclaim } from '../values/copies/working-copy.ts';
 import { indexConfigPaths } from '../state/config-paths.ts';
 import type { DataIsolation } from './effects/data-isolation.ts';
 import {

@@ -10,7 +10,7 @@ import {
 } from '../../node/xstate/actor-internals.ts';
 import { createInterceptedActor } from '../../node/xstate/intercept-actors.ts';
 import { getTextFormat } from '../values/serialization.ts';
-import { copyData } from '../values/copy-data.ts';
+import { copyData } from '../values/copies/copy-data.ts';
 import { ActorInterceptor } from './actor-interceptor.ts';
 import { indexConfigPaths, isCustomAction } from '../state/config-paths.ts';
 import { assertHasState } from '../state/states.ts';

@@ -6,7 +6,7 @@ import {
   createAppliedDraft,
   createInitialApplied,
 } from './state/applied.ts';
-import { type ClientSessions, emptyClientSessions } from './state/client-sessions.ts';
+import { type ClientSessions, emptyClientSessions } from './state/sessions/client-sessions.ts';
 import { RaftLog } from './state/log.ts';
 import { createOperatorError } from './state/operator-error.ts';
 import { initialPersistent, recoverRaftState, createDiskSnapshot } from './state/persistent.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { pack, unpack } from '../../../src/actors/values/serialization.ts';
-import { copyData } from '../../../src/actors/values/copy-data.ts';
+import { copyData } from '../../../src/actors/values/copies/copy-data.ts';
 
 test.each([Uint8Array, DataView])(
   'a %p of the buffer pool is stored with only its own bytes',

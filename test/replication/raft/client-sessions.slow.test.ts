@@ -6,7 +6,7 @@ import {
   findCachedReply,
   emptyClientSessions,
   cacheReply,
-} from '../../../src/replication/raft/state/client-sessions.ts';
+} from '../../../src/replication/raft/state/sessions/client-sessions.ts';
 
 describe('the client session cache', () => {
   const createRequest = (id: string, msgId: number, firstIncomplete = msgId) => ({

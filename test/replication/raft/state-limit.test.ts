@@ -7,10 +7,10 @@ import {
   cacheReply,
   emptyClientSessions,
   findCachedReply,
-} from '../../../src/replication/raft/state/client-sessions.ts';
+} from '../../../src/replication/raft/state/sessions/client-sessions.ts';
 import { createInitialRaftState } from '../../../src/replication/raft/state/raft-state.ts';
-import { updateStateLimit } from '../../../src/replication/raft/steps/state-limit.ts';
-import { computeStateDiff } from '../../../src/replication/raft/state/state-summary.ts';
+import { updateStateLimit } from '../../../src/replication/raft/steps/state-checks/state-limit.ts';
+import { computeStateDiff } from '../../../src/replication/raft/state/size/state-summary.ts';
 import { getRaftStatus } from '../../../src/replication/raft/status.ts';
 import type { RaftStep } from '../../../src/replication/raft/steps/step.ts';
 

@@ -15,7 +15,7 @@ import {
   type ClientRequest,
   emptyClientSessions,
   findCachedReply,
-} from '../../../src/replication/raft/state/client-sessions.ts';
+} from '../../../src/replication/raft/state/sessions/client-sessions.ts';
 import { ServiceClient } from '../../../src/service/client/service-client.ts';
 import type { ClientTransport } from '../../../src/service/client/transports/client-transport.ts';
 import { LocalRequests } from '../../../src/service/common/local-requests.ts';

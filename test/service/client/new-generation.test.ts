@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { unwrapReply } from '../../../src/node/api/rpc/unwrap-reply.ts';
-import { formatExpiry } from '../../../src/replication/raft/state/session-generations.ts';
+import { formatExpiry } from '../../../src/replication/raft/state/sessions/session-generations.ts';
 import { ServiceClient } from '../../../src/service/client/service-client.ts';
 import type { ClientTransport } from '../../../src/service/client/transports/client-transport.ts';
 

@@ -8,7 +8,7 @@ import type { ActorSystem } from '../../system/actor-system.ts';
 import { hasRunningWork, type PersistedActor } from '../../state/persisted-actor.ts';
 import { keepsRestarts } from '../crash-loops/restart-records.ts';
 import type { HostEnvironment } from '../environment/host-environment.ts';
-import { copyData } from '../../values/copy-data.ts';
+import { copyData } from '../../values/copies/copy-data.ts';
 import { getNextVersion, type PersistedChange } from '../../state/stored-state.ts';
 import { toDisplayJson } from '../../values/display.ts';
 

@@ -1,4 +1,4 @@
-import { splitIntoBatches } from '../../../replication/raft/state/estimate-json-length.ts';
+import { splitIntoBatches } from '../../../replication/raft/state/size/estimate-json-length.ts';
 import type { ActorStorage } from '../../backend/actor-storage.ts';
 import type { PersistedActor } from '../../state/persisted-actor.ts';
 import { type BackupPages, type PagedMap, parsePage } from '../../backup/backup-pages.ts';

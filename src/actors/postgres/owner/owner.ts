@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { withTimeout } from '../connection/timing.ts';
 import type { Log } from '../../../node/api/log.ts';
 import { RpcError } from '../../../node/api/rpc-error.ts';
-import { estimateJsonLength } from '../../../replication/raft/state/estimate-json-length.ts';
+import { estimateJsonLength } from '../../../replication/raft/state/size/estimate-json-length.ts';
 import type { ActorStore } from '../../backend/actor-reader.ts';
 import type { ActorRequestHandler } from '../../backend/actor-request-handler.ts';
 import type { ActorStorage } from '../../backend/actor-storage.ts';

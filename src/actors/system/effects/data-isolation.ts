@@ -7,10 +7,10 @@ import {
 import type { CommittedState, SystemData } from '../../state/committed-state.ts';
 import type { PersistedSystem } from '../../state/persisted-actor.ts';
 import type { SystemActor } from '../../state/system-actor.ts';
-import { type Copies, isKnownConstant } from '../../values/copy-data.ts';
+import { type Copies, isKnownConstant } from '../../values/copies/copy-data.ts';
 import { isActor } from '../../values/is-actor.ts';
-import { isEqualData } from '../../values/is-equal-data.ts';
-import { WorkingCopy } from '../../values/working-copy.ts';
+import { isEqualData } from '../../values/copies/is-equal-data.ts';
+import { WorkingCopy } from '../../values/copies/working-copy.ts';
 import type { ActorTimerScheduler } from './timer-scheduler.ts';
 
 type Actors = ReadonlyMap<string, SystemActor>;

@@ -1,7 +1,7 @@
 import { type AnyEventObject, type Observer, toObserver } from 'xstate';
 import { releaseInterpreter } from '../../../node/interpreter/fast.ts';
 import { getCurrentSnapshot, isStopped } from '../../../node/xstate/actor-internals.ts';
-import { lend, reclaim } from '../../values/working-copy.ts';
+import { lend, reclaim } from '../../values/copies/working-copy.ts';
 import type { SystemActor } from '../../state/system-actor.ts';
 import { type AsyncContext, captureContext } from './async-context.ts';
 import type { CommittedActor, CommittedState, Notice } from '../../state/committed-state.ts';

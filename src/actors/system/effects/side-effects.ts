@@ -14,10 +14,10 @@ import {
   getMessageAndStack,
   getStackFrames,
 } from '../../masking/describe-error.ts';
-import { type Copies, copyData } from '../../values/copy-data.ts';
+import { type Copies, copyData } from '../../values/copies/copy-data.ts';
 import { guardLostInstance } from '../../values/lost-instances.ts';
 import { defineOwnProperty } from '../../values/properties.ts';
-import { lend, reclaim } from '../../values/working-copy.ts';
+import { lend, reclaim } from '../../values/copies/working-copy.ts';
 import type { ContextRunner } from './async-context.ts';
 import { CommittedStateRegistry } from '../../state/committed-state.ts';
 import { indexConfigPaths } from '../../state/config-paths.ts';

@@ -26,7 +26,7 @@ let injectedBug: Bug = {};
 
 // Each module must be replaced before another module imports it.
 for (const file of [
-  'values/copy-data.ts',
+  'values/copies/copy-data.ts',
   'state/system-actor.ts',
   'migration/snapshot/resolve-states.ts',
   'migration/snapshot/inline-code.ts',

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import {
   splitIntoBatches,
   estimateJsonLength,
-} from '../../../../src/replication/raft/state/estimate-json-length.ts';
+} from '../../../../src/replication/raft/state/size/estimate-json-length.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 
 it('estimateJsonLength approximates the JSON length of small values', () => {

@@ -4,7 +4,7 @@ import {
   addStateSummaries,
   computeStateDiff,
   scanStateDiff,
-} from '../../../../src/replication/raft/state/state-summary.ts';
+} from '../../../../src/replication/raft/state/size/state-summary.ts';
 import { List } from '../../../../src/replication/collections/list.ts';
 import { VersionedMap } from '../../../../src/replication/collections/versioned-map.ts';
 import fc from '../../../support/fast-check.ts';

@@ -1,5 +1,5 @@
 import type { Json } from '../../../../node/wire/json/json-value.ts';
-import { estimateJsonLength } from '../../../../replication/raft/state/estimate-json-length.ts';
+import { estimateJsonLength } from '../../../../replication/raft/state/size/estimate-json-length.ts';
 import type { ActorStorage } from '../../../backend/actor-storage.ts';
 import { decodeState, type HeaderNotes } from '../../tables/header.ts';
 import { IS_KEY_ENTRY, readEntries } from '../../tables/key-table.ts';

@@ -1,5 +1,5 @@
 import { type Json, RpcError } from 'maelstate';
-import { VersionedMap } from '../../collections/versioned-map.ts';
+import { VersionedMap } from '../../../collections/versioned-map.ts';
 import { formatExpiry, parseGeneration, withEviction } from './session-generations.ts';
 
 /*

@@ -1,10 +1,10 @@
 import type { EndpointId } from 'maelstate';
-import { getOwnProperty } from '../state/get-own-property.ts';
-import { isSelfVoter, getVotingFollowers } from '../state/members.ts';
-import type { FollowerState } from '../state/leader-state.ts';
-import type { RaftState } from '../state/raft-state.ts';
-import { getFollowerIds, updateReplicators } from './replicators.ts';
-import type { RaftStep } from './step.ts';
+import { getOwnProperty } from '../../state/get-own-property.ts';
+import { isSelfVoter, getVotingFollowers } from '../../state/members.ts';
+import type { FollowerState } from '../../state/leader-state.ts';
+import type { RaftState } from '../../state/raft-state.ts';
+import { getFollowerIds, updateReplicators } from '../replicators.ts';
+import type { RaftStep } from '../step.ts';
 import {
   getQuorumTime,
   getWallClockOffset,

@@ -1,12 +1,12 @@
 import type { EndpointId } from 'maelstate';
-import type { RaftMessageEvent } from '../messages.ts';
-import { type AppliedJson, serializeApplied } from '../state/applied.ts';
-import { getOwnProperty } from '../state/get-own-property.ts';
-import type { OutgoingRepair } from '../state/leader-state.ts';
-import type { RaftState } from '../state/raft-state.ts';
-import { SnapshotChunker } from '../state/snapshot-chunker.ts';
-import { setFollowerState } from './replicators.ts';
-import type { RaftStep } from './step.ts';
+import type { RaftMessageEvent } from '../../messages.ts';
+import { type AppliedJson, serializeApplied } from '../../state/applied.ts';
+import { getOwnProperty } from '../../state/get-own-property.ts';
+import type { OutgoingRepair } from '../../state/leader-state.ts';
+import type { RaftState } from '../../state/raft-state.ts';
+import { SnapshotChunker } from '../../state/snapshot-chunker.ts';
+import { setFollowerState } from '../replicators.ts';
+import type { RaftStep } from '../step.ts';
 
 /*
  * Divergence repair replaces the state of a follower with a snapshot of the leader's state, while log replication

@@ -1,4 +1,4 @@
-import type { CommandEntry } from './log.ts';
+import type { CommandEntry } from '../log.ts';
 
 /**
  * Tracks the sequence numbers of the applied commands from one node, so that a command that appears

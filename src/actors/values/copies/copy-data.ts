@@ -1,6 +1,6 @@
 import { type AnyMachineSnapshot, isMachineSnapshot } from 'xstate';
-import { isStateMachine } from '../../node/xstate/internals.ts';
-import { detachFromPool } from './buffer-pool.ts';
+import { isStateMachine } from '../../../node/xstate/internals.ts';
+import { detachFromPool } from '../buffer-pool.ts';
 import {
   getBuiltInTag,
   hasGetter,
@@ -8,7 +8,7 @@ import {
   isIndexed,
   isObject,
   isPlainObject,
-} from './properties.ts';
+} from '../properties.ts';
 
 /** Maps each object to its copy, which preserves cycles and shared references. */
 export type Copies = Map<object, object>;

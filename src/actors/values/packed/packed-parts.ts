@@ -1,5 +1,5 @@
-import { MAX_EVENT_GROWTH, SLOT_SIZE } from './expansion.ts';
-import { isArrayIndex, isObject } from './properties.ts';
+import { MAX_EVENT_GROWTH, SLOT_SIZE } from '../expansion.ts';
+import { isArrayIndex, isObject } from '../properties.ts';
 
 /*
  * Reads a packed value without decoding it. The text is a JSON array of parts that refer to each other by index. A

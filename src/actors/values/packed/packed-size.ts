@@ -1,7 +1,7 @@
-import { MAX_EVENT_DEPTH, MAX_EVENT_GROWTH } from './expansion.ts';
+import { MAX_EVENT_DEPTH, MAX_EVENT_GROWTH } from '../expansion.ts';
 import { MIN_SLOT_SIZE, PackedParts, type Property } from './packed-parts.ts';
 import { type Shape, ShapeReader } from './packed-shapes.ts';
-import { formatKey, formatMapKey, isObject, ValueError } from './properties.ts';
+import { formatKey, formatMapKey, isObject, ValueError } from '../properties.ts';
 
 /**
  * Checks a packed event or input from a request, without decoding it.

@@ -6,7 +6,7 @@ import {
   listMembers,
   type Substitute,
 } from './copy-data.ts';
-import { isObject } from './properties.ts';
+import { isObject } from '../properties.ts';
 
 /*
  * An actor's data consists of originals, which nothing changes because no user code sees them. User

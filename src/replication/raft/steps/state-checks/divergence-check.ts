@@ -1,8 +1,8 @@
-import type { DigestEntry } from '../state/log.ts';
-import { getSupportedVersions } from '../service/versions.ts';
-import { getCurrentMembers } from '../state/members.ts';
+import type { DigestEntry } from '../../state/log.ts';
+import { getSupportedVersions } from '../../service/versions.ts';
+import { getCurrentMembers } from '../../state/members.ts';
 import { scanNextSlice, startStateScan } from './state-scan.ts';
-import type { RaftStep } from './step.ts';
+import type { RaftStep } from '../step.ts';
 
 /*
  * Divergence check. If `apply` is nondeterministic (for example, if it reads the system clock), the

@@ -1,7 +1,7 @@
-import { METADATA, toPropertyKey } from './errors.ts';
-import { SLOT_SIZE } from './expansion.ts';
+import { METADATA, toPropertyKey } from '../errors.ts';
+import { SLOT_SIZE } from '../expansion.ts';
 import { getPartType, measureProperties, type PackedParts, type Property } from './packed-parts.ts';
-import { isArrayIndex } from './properties.ts';
+import { isArrayIndex } from '../properties.ts';
 
 /*
  * Estimates the size of each kind of part in a packed value. Raising an estimate would reject

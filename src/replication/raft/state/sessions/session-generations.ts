@@ -6,7 +6,7 @@
  * Clients load this module in browsers too, so it imports nothing from the engine.
  */
 
-import { getDetailsField, withDetails } from '../../../node/wire/error-details.ts';
+import { getDetailsField, withDetails } from '../../../../node/wire/error-details.ts';
 
 export const formatGenerationSuffix = (generation: number): string => `--generation-${generation}`;
 

@@ -1,5 +1,5 @@
 import { type Copies, listMembers } from './copy-data.ts';
-import { isObject } from './properties.ts';
+import { isObject } from '../properties.ts';
 
 /**
  * Returns whether two values have the same contents. Unlike `isDeepStrictEqual`, this compares a

@@ -1,4 +1,4 @@
-import { VersionedMap } from '../../collections/versioned-map.ts';
+import { VersionedMap } from '../../../collections/versioned-map.ts';
 
 /** Assumed JSON length of a number, a boolean, or `null`, in characters. */
 const PRIMITIVE_LENGTH = 8;

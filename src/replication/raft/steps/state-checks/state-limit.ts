@@ -1,11 +1,11 @@
 import { type EndpointId, RpcError } from 'maelstate';
-import { computeStateDiff, type StateSummary } from '../state/state-summary.ts';
-import type { Command } from '../service.ts';
-import { thaw } from '../../collections/freeze.ts';
-import { getMoment } from '../state/applied.ts';
-import type { StateSize } from '../state/state-size.ts';
-import type { RaftState } from '../state/raft-state.ts';
-import type { RaftStep } from './step.ts';
+import { computeStateDiff, type StateSummary } from '../../state/size/state-summary.ts';
+import type { Command } from '../../service.ts';
+import { thaw } from '../../../collections/freeze.ts';
+import { getMoment } from '../../state/applied.ts';
+import type { StateSize } from '../../state/size/state-size.ts';
+import type { RaftState } from '../../state/raft-state.ts';
+import type { RaftStep } from '../step.ts';
 
 /*
  * State size limit. The entire state is held in memory, and its serialized form must fit within the

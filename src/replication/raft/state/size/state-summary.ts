@@ -1,6 +1,6 @@
-import { List } from '../../collections/list.ts';
-import { VersionedMap } from '../../collections/versioned-map.ts';
-import { getOwnProperty } from './get-own-property.ts';
+import { List } from '../../../collections/list.ts';
+import { VersionedMap } from '../../../collections/versioned-map.ts';
+import { getOwnProperty } from '../get-own-property.ts';
 
 /**
  * The digest and approximate size of a state. Every field is a sum over the state's values, so it

@@ -1,13 +1,13 @@
-import { getCurrentMembers } from '../state/members.ts';
-import type { Applied } from '../state/applied.ts';
+import { getCurrentMembers } from '../../state/members.ts';
+import type { Applied } from '../../state/applied.ts';
 import {
   addStateSummaries,
   computeStateDiff,
   emptyStateSummary,
   scanStateDiff,
-} from '../state/state-summary.ts';
+} from '../../state/size/state-summary.ts';
 import { isStateFull, updateStateLimit, logStateSizeChange } from './state-limit.ts';
-import type { RaftStep } from './step.ts';
+import type { RaftStep } from '../step.ts';
 
 /*
  * State scans. Each node tracks the size and digest of its service state by scanning the values

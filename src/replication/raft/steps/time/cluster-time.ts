@@ -1,9 +1,9 @@
-import type { RaftMessageEvent } from '../messages.ts';
-import type { Entry, Proposal } from '../state/log.ts';
-import { getCurrentMembers } from '../state/members.ts';
-import type { LeaderState } from '../state/leader-state.ts';
-import type { RaftState } from '../state/raft-state.ts';
-import type { RaftStep } from './step.ts';
+import type { RaftMessageEvent } from '../../messages.ts';
+import type { Entry, Proposal } from '../../state/log.ts';
+import { getCurrentMembers } from '../../state/members.ts';
+import type { LeaderState } from '../../state/leader-state.ts';
+import type { RaftState } from '../../state/raft-state.ts';
+import type { RaftStep } from '../step.ts';
 
 /*
  * Cluster time. The leader timestamps each entry, so that all nodes apply it with the same time.
