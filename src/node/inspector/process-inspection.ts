@@ -27,6 +27,7 @@ export function inspectProcess({ countKnown, view }: NodeProgram, url: string) {
       sent: (message) => inspector.sent(message),
       received: (message) => inspector.received(message),
       stop: (failure) => {
+        inspector.stop();
         if (failure) sender.send({ type: 'node.gone', node, at: now(), failure });
         sender.stop();
       },
