@@ -1,5 +1,6 @@
 import type { Body } from '../../node/wire/message.ts';
 import { clip } from '../../node/wire/quote.ts';
+import { spellOut } from '../../replication/gossip/protocol/spell-out.ts';
 
 const MAX_LABEL_LENGTH = 32;
 const OMITTED_FIELDS = new Set(['msg_id', 'in_reply_to']);
@@ -14,7 +15,7 @@ export function formatReplyLabel(reply: Body): string {
 
 /** Returns a short label for a message: its type and field values, without message IDs. */
 export function formatMessageLabel(body: Body): string {
-  const fields = Object.entries(body).filter(([name]) => !OMITTED_FIELDS.has(name));
+  const fields = Object.entries(spellOut(body)).filter(([name]) => !OMITTED_FIELDS.has(name));
   const values = fields.map(([, value]) =>
     typeof value === 'string' ? value : JSON.stringify(value),
   );

@@ -256,7 +256,7 @@ describeInChromium('the inspector in Chromium', () => {
       text: element.textContent ?? '',
     }));
     expect(wrapped).toBe('normal'); // Names and numbers must not wrap.
-    expect(text).not.toMatch(/\b17\d{11}/); // Unix timestamps are shown as time since the start of the run.
+    expect(text).toMatch(/"incarnation": \d{13},/); // No number is taken for a time.
     await page.getByRole('searchbox').fill('');
     await page.keyboard.press('Escape');
   });

@@ -33,7 +33,7 @@ export function spellOut(body: { type: string }): object {
     seq,
     ack,
     ...(ids && { ids }),
-    ...(runs && { values: parseRuns(runs) }),
+    ...(runs && { values: parseRuns(runs) ?? runs }),
     ...others,
   };
 }

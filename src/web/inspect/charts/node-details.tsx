@@ -42,7 +42,6 @@ export function NodeDetails({ node, recording, position, charts, onClose }: Node
           ? undefined
           : `values: ${valueCount} of ${recording.countClusterValues(position)}`
       }
-      clock={recording}
       onClose={onClose}
     />
   );

@@ -22,13 +22,6 @@ import { getRecordTime } from './reorder-buffer.ts';
 import type { ActorTrack, MessagePositions, NodeTrack, Position } from './tracks.ts';
 import { BroadcastValueIndex, countSnapshotValues } from './value-counts.ts';
 
-/**
- * Timestamps above this value (September 2001) are treated as milliseconds since the Unix epoch.
- */
-const MIN_EPOCH_TIMESTAMP_MS = 1e12;
-/** A number that is further than this from the start of the run isn't treated as a timestamp. */
-const MAX_RUN_DURATION_MS = 86_400_000;
-
 const NO_LINKS: readonly string[] = [];
 /** Nodes that exit within this time of the last exit are considered part of the run's shutdown. */
 const SHUTDOWN_WINDOW_SECONDS = 1;
@@ -142,18 +135,6 @@ export class Recording {
     return `${this.getSecondsAt(position).toFixed(3)} s`;
   }
 
-  /**
-   * Converts a Unix timestamp in milliseconds, such as one in a node's context, to seconds since
-   * the start of the run. Returns `undefined` if the number doesn't look like a timestamp from this
-   * run. Simulated clocks start at 0, so their timestamps are never recognized.
-   */
-  toRunSeconds(value: number): Seconds | undefined {
-    const origin = this.#startTimeMs ?? 0;
-    const isTimestamp =
-      origin > MIN_EPOCH_TIMESTAMP_MS && Math.abs(value - origin) < MAX_RUN_DURATION_MS;
-    return isTimestamp ? this.#toSeconds(value) : undefined;
-  }
-
   /** Returns the position of the last record at or before the given time. */
   findPositionAt(seconds: Seconds): Position {
     const getRecordSeconds = (record: ViewRecord) => this.#toSeconds(getRecordTime(record));
@@ -258,7 +239,8 @@ export class Recording {
     const record = this.at(received) as EventRecord | undefined;
     if (record?.event.type === RECEIVES_EVENT_TYPE) {
       // The host records such a message after it has handled it.
-      const { actors } = this.#getOrAddNode(record.node);
+      const handler = this.actor(record.event['handledBy']);
+      const actors = handler ? [handler] : this.#getOrAddNode(record.node).actors;
       const latest = actors.map(({ snapshots }) => findLastAtMost(snapshots, received) ?? 0);
       return latest.reduce((a, b) => Math.max(a, b), this.first);
     }

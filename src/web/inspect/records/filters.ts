@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { ViewRecord } from '../../../harness/viewer/view-message.ts';
+import { spellOut } from '../../../replication/gossip/protocol/spell-out.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Position } from '../recording/tracks.ts';
 
@@ -64,8 +65,9 @@ function matchesFilters(
   const { sessionId = '', event } = record as { sessionId?: string; event?: unknown };
   const query = normalizeForSearch(text);
   return (
-    normalizeForSearch(`${sessionId} ${JSON.stringify(event)}`).includes(query) ||
-    normalizeForSearch(describe()).includes(query)
+    normalizeForSearch(
+      `${sessionId} ${JSON.stringify(event, (_, part) => part && spellOut(part))}`,
+    ).includes(query) || normalizeForSearch(describe()).includes(query)
   );
 }
 

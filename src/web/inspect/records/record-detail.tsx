@@ -42,12 +42,7 @@ export function RecordDetail({
       </p>
       {typeof error === 'string' && <p class="problem">{error}</p>}
       <TransitionSummary from={previousValue} to={value} transitions={transitions} />
-      <ContextDiff
-        before={before}
-        after={context}
-        clock={recording}
-        isExpanded={isContextExpanded}
-      />
+      <ContextDiff before={before} after={context} isExpanded={isContextExpanded} />
       <SentMessages recording={recording} position={position} onSelect={onSelect} />
       {emitted && (
         <>
@@ -56,7 +51,7 @@ export function RecordDetail({
         </>
       )}
       <h3>Event</h3>
-      <JsonText value={event} clock={recording} />
+      <JsonText value={event} />
     </div>
   );
 }
@@ -80,7 +75,7 @@ function SentMessages({ recording, position, onSelect }: SentMessagesProps) {
                   arrived {formatPreciseDuration(firstArrival - sentAt)} later
                 </button>
               )}
-              <JsonCode kind="body" value={JSON.parse(body)} clock={recording} />
+              <JsonCode kind="body" value={JSON.parse(body)} />
             </li>
           );
         })}

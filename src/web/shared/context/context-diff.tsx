@@ -1,5 +1,5 @@
 import { type JsonChange, diffJson } from './diff-json.ts';
-import { JsonCode, JsonText, type RunClock, formatCompactJson } from './json-text.tsx';
+import { JsonCode, JsonText, formatCompactJson } from './json-text.tsx';
 
 /**
  * Shows the context properties that a transition changed, followed by the full context in a
@@ -8,12 +8,10 @@ import { JsonCode, JsonText, type RunClock, formatCompactJson } from './json-tex
 export function ContextDiff({
   before,
   after,
-  clock,
   isExpanded = before === undefined,
 }: {
   before: unknown;
   after: unknown;
-  clock?: RunClock;
   isExpanded?: boolean | undefined;
 }) {
   if (typeof after !== 'object' || after === null) return null;
@@ -32,20 +30,20 @@ export function ContextDiff({
       )}
       <dl class="changes">
         {changes.map((change) => (
-          <ChangedProperty key={change.path} change={change} clock={clock} />
+          <ChangedProperty key={change.path} change={change} />
         ))}
       </dl>
       <details open={isExpanded}>
         <summary>Full context</summary>
-        <JsonText value={context} clock={clock} />
+        <JsonText value={context} />
       </details>
     </section>
   );
 }
 
-function ChangedProperty({ change, clock }: { change: JsonChange; clock?: RunClock | undefined }) {
+function ChangedProperty({ change }: { change: JsonChange }) {
   const { path, was: oldValue, is: newValue } = change;
-  const isExact = formatCompactJson(oldValue, clock) === formatCompactJson(newValue, clock);
+  const isExact = formatCompactJson(oldValue) === formatCompactJson(newValue);
   return (
     <div>
       <dt>{path}</dt>
@@ -55,7 +53,7 @@ function ChangedProperty({ change, clock }: { change: JsonChange; clock?: RunClo
         ) : (
           <>
             <span class="visually-hidden">before</span>
-            <JsonCode kind="was" value={oldValue} clock={clock} isExact={isExact} />
+            <JsonCode kind="was" value={oldValue} isExact={isExact} />
           </>
         )}
         <span class="arrow"> → </span>
@@ -64,7 +62,7 @@ function ChangedProperty({ change, clock }: { change: JsonChange; clock?: RunClo
         ) : (
           <>
             <span class="visually-hidden">after</span>
-            <JsonCode kind="is" value={newValue} clock={clock} isExact={isExact} />
+            <JsonCode kind="is" value={newValue} isExact={isExact} />
           </>
         )}
       </dd>

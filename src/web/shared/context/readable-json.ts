@@ -1,3 +1,5 @@
+import { spellOut } from '../../../replication/gossip/protocol/spell-out.ts';
+
 /** Default line length above which an object or array is split across lines. */
 const MAX_LINE_LENGTH = 72;
 /** Number of significant digits to show. Digits before the decimal point are never dropped. */
@@ -6,23 +8,17 @@ const PRECISION = 7;
 /**
  * Formats a value as JSON for display. Short objects and arrays of primitives stay on one line,
  * with spaces after separators so that the browser can wrap without splitting a key or number.
- *
- * @param formatTimestamp Returns the text for a number that is a timestamp, or `undefined` for
- *   other numbers.
+ * Packed messages are spelled out.
  */
-export function formatReadableJson(
-  value: unknown,
-  formatTimestamp: (value: number) => string | undefined,
-  maxLineLength = MAX_LINE_LENGTH,
-): string {
+export function formatReadableJson(value: unknown, maxLineLength = MAX_LINE_LENGTH): string {
   const formatValue = (current: unknown, depth: number): string => {
-    if (typeof current === 'number') return formatTimestamp(current) ?? formatNumber(current);
+    if (typeof current === 'number') return formatNumber(current);
     if (typeof current !== 'object' || current === null)
       return JSON.stringify(current) ?? 'undefined';
     const isArray = Array.isArray(current);
     const items = isArray
       ? current.map((item) => formatValue(item, depth + 1))
-      : Object.entries(current).map(
+      : Object.entries(spellOut(current as { type: string })).map(
           ([key, item]) => `${JSON.stringify(key)}: ${formatValue(item, depth + 1)}`,
         );
     const [open, close] = isArray ? ['[', ']'] : ['{', '}'];

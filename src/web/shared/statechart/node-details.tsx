@@ -2,7 +2,6 @@ import { useState } from 'preact/hooks';
 import type { PageChart } from '../../../diagram/page-chart.ts';
 import type { TakenTransition } from '../../../node/statechart/taken-transition.ts';
 import { ContextDiff } from '../context/context-diff.tsx';
-import type { RunClock } from '../context/json-text.tsx';
 import { StatechartViewer } from './statechart-viewer.tsx';
 import { getActivePaths, formatStateValue } from '../../../node/statechart/state-value.ts';
 
@@ -25,7 +24,6 @@ interface NodeDetailsProps {
   actors: readonly InspectedActor[];
   /** Text to show next to the node's state. */
   note?: string | undefined;
-  clock?: RunClock;
   onClose: () => void;
 }
 
@@ -35,7 +33,7 @@ const NO_ACTIVE_STATES: ReadonlySet<string> = new Set();
  * Shows the statechart of each of a node's actors, with its active states and the context changes
  * from the latest event.
  */
-export function NodeDetailsPanel({ id, actors, note, clock, onClose }: NodeDetailsProps) {
+export function NodeDetailsPanel({ id, actors, note, onClose }: NodeDetailsProps) {
   const [selectedKey, setSelectedKey] = useState<string>();
   const actor = actors.find(({ key }) => key === selectedKey) ?? actors[0];
   const {
@@ -80,7 +78,7 @@ export function NodeDetailsPanel({ id, actors, note, clock, onClose }: NodeDetai
         <p class="muted">No statechart is available for this actor.</p>
       )}
       <div class="memory" tabIndex={0} role="group" aria-label={`Context of ${id}`}>
-        <ContextDiff before={before} after={context} {...(clock && { clock })} isExpanded />
+        <ContextDiff before={before} after={context} isExpanded />
       </div>
     </section>
   );

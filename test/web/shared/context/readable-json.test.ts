@@ -1,8 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { formatReadableJson } from '../../../../src/web/shared/context/readable-json.ts';
 
-const noTimestamps = () => undefined;
-
 it.each([
   [{ a: 1, b: [2, 'c'] }, '{"a": 1, "b": [2, "c"]}'],
   [2409.1378085546876, '2409.138'],
@@ -17,17 +15,22 @@ it.each([
 }`,
   ],
 ])('formatReadableJson formats %j as %j', (value, text) => {
-  expect(formatReadableJson(value, noTimestamps)).toEqual(text);
+  expect(formatReadableJson(value)).toEqual(text);
 });
 
-it('formatReadableJson formats timestamps as time since the start of the run', () => {
-  const formatTimestamp = (value: number) => (value > 1000 ? `${value - 1000} s` : undefined);
-  expect(formatReadableJson({ dueAt: 1003, count: 3 }, formatTimestamp)).toBe(
-    '{"dueAt": 3 s, "count": 3}',
-  );
+it('formatReadableJson shows a number that equals the current time as that number', () => {
+  const seq = Date.now();
+  expect(formatReadableJson({ seq })).toBe(`{"seq": ${seq}}`);
+});
+
+it('formatReadableJson spells out a packed message at any depth', () => {
+  const body = { type: 'gossip', at: 'mjuohs1f -1e 4p9vlo0xis' };
+  expect(JSON.parse(formatReadableJson([{ body }]))).toEqual([
+    { body: { type: 'gossip', seq: expect.any(Number), ack: expect.any(Number) } },
+  ]);
 });
 
 it('formatReadableJson keeps an array of primitives on one line', () => {
   const list = Array.from({ length: 60 }, (_, index) => index);
-  expect(formatReadableJson(list, noTimestamps)).toBe(`[${list.join(', ')}]`);
+  expect(formatReadableJson(list)).toBe(`[${list.join(', ')}]`);
 });
