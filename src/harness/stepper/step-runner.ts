@@ -251,6 +251,10 @@ export class StepRunner<M> {
 
   #getAffectedLinks(step: ScenarioStep & { verb: 'cut' | 'heal' }): string[] {
     const id = this.#requireKnownNode(step);
+    if (step.other === id)
+      throw new UsageError(
+        `A link needs two different nodes. For all links of ${id}, use: ${step.verb} ${id}`,
+      );
     const others = step.other
       ? [this.#requireKnownNode(step, 'other')]
       : this.#cluster.nodeIds.filter((nodeId) => nodeId !== id);

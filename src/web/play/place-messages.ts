@@ -1,3 +1,4 @@
+import { formatCountedNoun } from '../../harness/utils/format.ts';
 import type { StepperMessage } from '../../harness/stepper/message-router.ts';
 import {
   type ClusterLayout,
@@ -75,13 +76,18 @@ export function placeMessages(
   });
 }
 
+/** Labels the `count` messages on a link with the label of one of them. */
+export function formatQueueLabel(label: string, count: number): string {
+  return count > 1 ? `${label} (+${formatCountedNoun(count - 1, 'message')})` : label;
+}
+
 function placeLabel(
   entry: MessagePosition,
   count: number,
   layout: ClusterLayout,
   freeSpace: SpaceAllocator,
 ): PlacedMessage['label'] {
-  const text = `${entry.message.label}${count > 1 ? ` +${count - 1} more` : ''}`;
+  const text = formatQueueLabel(entry.message.label, count);
   const candidates = getLabelCandidates(text, entry, layout);
   const candidate = freeSpace.reserveFirstFree(candidates);
   const { x, y } = candidate ?? (candidates[0] as (typeof candidates)[0]);

@@ -3,6 +3,7 @@ import { describeStep } from '../../../src/harness/player/describe-step.ts';
 import type { Frame } from '../../../src/harness/player/frame.ts';
 import { Playback } from '../../../src/harness/player/playback.ts';
 import { createScenarioTarget } from '../../../src/harness/player/scenario-target.ts';
+import * as broadcast from '../../../machines/broadcast/broadcast.ts';
 import * as linKv from '../../../machines/lin-kv/lin-kv.ts';
 import * as gossip from '../../support/nodes/flood.ts';
 
@@ -21,6 +22,16 @@ describe('playback frames', () => {
       [withMessages(7), withMessages()],
       [undefined, withMessages()],
     ]);
+  });
+
+  it('add the links that messages use, and count each message of a step once', async () => {
+    const playback = new Playback(createScenarioTarget(broadcast, 'broadcast'));
+    const choices = ['start 3 line', 'ask n2 broadcast 7', 'pass 1000', 'deliver', 'pass 1000'];
+    const frames = await playback.getFrames([...choices, 'deliver']);
+    expect(frames[0]!.links).toEqual(['n0 n1', 'n1 n2']);
+    expect(frames[5]!.links).toEqual(['n0 n1', 'n1 n2', 'n0 n2']);
+    expect(frames[5]!.effects.some(({ type }) => type === 'sent')).toBe(true);
+    expect(describeStep(frames[5]!, frames[4])).toMatch(/^\d+ messages arrive\.$/);
   });
 
   it('show changed context values for a node without a view', async () => {

@@ -148,6 +148,8 @@ describe('Stepper', () => {
     ['kill n3', 'Unknown node "n3". Example: kill n0'],
     ['kill the leader', 'Unknown node "the". Example: kill n0'],
     ['cut n0 n3', 'Unknown node "n3". Example: cut n0 n1'],
+    ['cut n0 n0', 'A link needs two different nodes. For all links of n0, use: cut n0'],
+    ['heal n1 n1', 'A link needs two different nodes'],
     ['jump', 'Unknown step "jump"'],
     ['ask n0 write 1', 'Unknown operation "write" for workload "broadcast"'],
     ['start 3', 'exactly one "start" step'],

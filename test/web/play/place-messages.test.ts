@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { StepperMessage } from '../../../src/harness/stepper/message-router.ts';
-import { placeMessages } from '../../../src/web/play/place-messages.ts';
+import { formatQueueLabel, placeMessages } from '../../../src/web/play/place-messages.ts';
 import { placeCaptions } from '../../../src/web/shared/ring/captions.ts';
 import { layOutRing } from '../../../src/web/shared/ring/layout.ts';
 import { SpaceAllocator } from '../../../src/web/shared/ring/space-allocator.ts';
@@ -34,4 +34,12 @@ it.each([
     ),
   );
   expect(Math.min(...gaps)).toBeGreaterThan(0.6 * layout.unit);
+});
+
+it('the label of a queue says that the other items are messages', () => {
+  expect([1, 2, 3].map((count) => formatQueueLabel('update 7', count))).toEqual([
+    'update 7',
+    'update 7 (+1 message)',
+    'update 7 (+2 messages)',
+  ]);
 });
