@@ -38,10 +38,12 @@ function roundCoordinates(layout: ChartLayout): ChartLayout {
   return JSON.parse(JSON.stringify(layout, round)) as ChartLayout;
 }
 
-/** Returns the paths of the top-level states, descending through states that are an only child. */
-function getTopLevelPaths({ children }: ChartState): string[] {
-  const [firstChild, ...siblings] = children;
-  return firstChild && siblings.length === 0
-    ? getTopLevelPaths(firstChild)
+/**
+ * Returns the paths of the outermost states that have an alternative. An only child and a region of
+ * a parallel state are always active with their parent, so an outline of them would never change.
+ */
+function getTopLevelPaths({ type, children }: ChartState): string[] {
+  return type === 'parallel' || children.length === 1
+    ? children.flatMap(getTopLevelPaths)
     : children.map(({ path }) => path);
 }

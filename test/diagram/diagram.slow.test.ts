@@ -79,6 +79,13 @@ describe('statechart diagram', () => {
     expect(await layOutForPages(readChart(order))).not.toHaveProperty('outline');
   });
 
+  it('outlines a parallel machine with the states of its regions', async () => {
+    const { outline } = await layOutForPages(readChartByName('broadcast'));
+    expect(outline?.states.map(({ state }) => state.path)).toEqual(
+      expect.arrayContaining(['rounds.following', 'rounds.relaying', 'sync.caughtUp']),
+    );
+  });
+
   it('exists as an SVG file for every bundled machine and for no other machine', () => {
     expect([...diagramPaths.keys()].toSorted()).toEqual([...names, 'roles'].toSorted());
   });

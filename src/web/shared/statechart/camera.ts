@@ -101,13 +101,17 @@ export function panCamera(
 /**
  * Returns the bounding box of the active atomic states, omitting states that would make it too
  * large to read in the viewport. Returns `undefined` if no state is active.
+ *
+ * @param active The paths of the active states, most important first.
  */
 export function getActiveStateBounds(
   { states }: ChartLayout,
-  active: ReadonlySet<string>,
+  active: readonly string[],
   viewport: Size,
 ): Box | undefined {
-  const boxes = states.filter(({ state }) => active.has(state.path) && state.children.length === 0);
+  const boxes = active.flatMap((path) =>
+    states.filter(({ state }) => state.path === path && state.children.length === 0),
+  );
   return boxes.reduce<Box | undefined>((bounds, box) => {
     const combined = bounds ? getBoundingBox(bounds, box) : box;
     const fits =
@@ -115,6 +119,12 @@ export function getActiveStateBounds(
       combined.height * READABLE_SCALE <= viewport.height;
     return bounds && !fits ? bounds : combined;
   }, undefined);
+}
+
+/** Orders the active states by when they were entered, latest first. */
+export function orderByEntry(earlier: readonly string[], active: ReadonlySet<string>): string[] {
+  const entered = [...active].filter((path) => !earlier.includes(path));
+  return [...entered, ...earlier.filter((path) => active.has(path))];
 }
 
 function getBoundingBox(a: Box, b: Box): Box {

@@ -7,6 +7,7 @@ import {
   type Camera,
   fitCamera,
   isChartReadable,
+  orderByEntry,
   panCamera,
   getActiveStateBounds,
   createReadableCamera,
@@ -21,7 +22,8 @@ const MIN_OUTLINE_SCALE = 0.6;
  * Renders a statechart that the user can pan and zoom.
  *
  * If the whole chart is too large to read, the viewer shows an outline of the outer states, and
- * clicking a state zooms in on it. The Follow button keeps the active states in view.
+ * clicking a state zooms in on it. The Follow button keeps the active states in view,
+ * starting with the one that was entered last.
  */
 export function StatechartViewer({
   title,
@@ -45,7 +47,9 @@ export function StatechartViewer({
   const isOutline = outline !== undefined && !isDetailed;
   const layout = isOutline ? outline : chart;
   const isChoosable = isOutline || onSelectState !== undefined;
-  const activeBounds = getActiveStateBounds(layout, highlights.active, size);
+  const activePaths = useRef<readonly string[]>([]);
+  activePaths.current = orderByEntry(activePaths.current, highlights.active);
+  const activeBounds = getActiveStateBounds(layout, activePaths.current, size);
   const fittedCamera = fitCamera(layout, size);
   const outlineFits = isOutline && fittedCamera.scale >= MIN_OUTLINE_SCALE;
   const camera =
