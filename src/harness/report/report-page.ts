@@ -17,7 +17,7 @@ export const SCRIPT_FILE = join(packageFolder, 'dist/report.js');
  * Marks the report format version. Increase it when reports gain content, so that older reports are
  * regenerated.
  */
-const VERSION_ATTRIBUTE = 'data-edition="9"';
+const VERSION_ATTRIBUTE = 'data-edition="10"';
 
 /** Returns whether a report page has the current format version. */
 export function isCurrentReportVersion(page: string): boolean {

@@ -1,3 +1,5 @@
+import { Prose } from '../shared/prose.tsx';
+
 interface FigureTableProps {
   caption?: string;
   headings: readonly string[];
@@ -25,7 +27,9 @@ export function FigureTable({ caption, headings, rows }: FigureTableProps) {
             <tr key={name}>
               <th scope="row">{name}</th>
               {figures.map((figure, column) => (
-                <td key={headings[column + 1]}>{figure}</td>
+                <td key={headings[column + 1]}>
+                  <Prose text={figure} />
+                </td>
               ))}
             </tr>
           ))}

@@ -1,5 +1,6 @@
 import type { ReportData } from '../../harness/report/report-data.ts';
 import { CopyButton } from '../shared/copy-button.tsx';
+import { type CommandField, toRunnableCommand } from './runnable-command.ts';
 import { SummaryList } from './summary-list.tsx';
 
 /** Shows the command that reproduces the run, the run's options, and a suggested next step. */
@@ -12,7 +13,7 @@ export function ReproduceSection({
   return (
     <section class="repetition" aria-label="Reproduce this run">
       <h2>Reproduce this run</h2>
-      <CopyableCommand text={command} />
+      <CopyableCommand text={command} field="command" file={run.file} />
       <p class="hint">
         {isSimulated
           ? 'In simulated time, the seed determines all randomness, so this command reproduces the run exactly.'
@@ -36,21 +37,39 @@ export function ReproduceSection({
         <>
           <h2>Next step</h2>
           <p>This command {next.text}:</p>
-          <CopyableCommand text={next.command} />
+          <CopyableCommand text={next.command} field="next.command" file={run.file} />
         </>
       )}
     </section>
   );
 }
 
-function CopyableCommand({ text }: { text: string }) {
+function CopyableCommand({
+  text,
+  field,
+  file,
+}: {
+  text: string;
+  field: CommandField;
+  file: string;
+}) {
+  const runnable = toRunnableCommand(text, field, file);
   return (
-    <div class="command">
-      <code>
-        <UnbrokenWords text={text} />
-      </code>
-      <CopyButton text={text} />
-    </div>
+    <>
+      <div class="command">
+        <code>
+          <UnbrokenWords text={text} />
+        </code>
+        {runnable && <CopyButton text={runnable} />}
+      </div>
+      {runnable !== text && (
+        <p class="hint">
+          This report omits local directories.{' '}
+          {runnable ? 'The button copies a command that runs' : 'The run has'} the full command{' '}
+          {runnable ? 'from' : 'in'} <code>run.json</code>.
+        </p>
+      )}
+    </>
   );
 }
 

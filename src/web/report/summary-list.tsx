@@ -1,4 +1,5 @@
 import type { ReportData } from '../../harness/report/report-data.ts';
+import { Prose } from '../shared/prose.tsx';
 
 type Row = ReportData['summary'][number];
 
@@ -17,11 +18,11 @@ export function SummaryList({ rows }: { rows: readonly Row[] }) {
           <div key={name} class={kind ?? ''}>
             <dt>{name}</dt>
             <dd>
-              {lines.slice(0, visibleLineCount).join('\n')}
+              <Prose text={lines.slice(0, visibleLineCount).join('\n')} />
               {visibleLineCount < lines.length && (
                 <details>
                   <summary>{lines.length - visibleLineCount} more lines</summary>
-                  {lines.slice(visibleLineCount).join('\n')}
+                  <Prose text={lines.slice(visibleLineCount).join('\n')} />
                 </details>
               )}
             </dd>

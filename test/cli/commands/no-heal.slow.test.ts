@@ -52,7 +52,11 @@ describe('--no-heal', () => {
         `test ${cluster} --simulate --topology ${topology} ${writeSchedule('kill', ['n1'])}`,
       );
       const { values } = recordRun(openRunFolder(join(folder, 'store/latest')));
-      const { missingCounts } = countMissingOverTime(values!.list, 4);
+      const { missingCounts } = countMissingOverTime(
+        values!,
+        values!.list[0]!.delays.map((_, node) => `n${node}`),
+        4,
+      );
       expect([test.status === 1, missingCounts.at(-1)! > 0]).toEqual([fails, fails]);
       expect(Math.max(...missingCounts)).toBeGreaterThan(0);
     },

@@ -148,7 +148,9 @@ describeInChromium('the report in Chromium', () => {
     );
     await page.getByRole('button', { name: 'Copy' }).first().click();
     await page.getByText('Copied').waitFor();
-    expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(command);
+    expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(
+      /^sh -c "\$\(node -p '.*\.command' '\.\/store\/broadcast\/[\w.]+\/run\.json'\)"$/,
+    );
     const reproduceText = await page.locator('.repetition').textContent();
     expect(reproduceText).not.toContain(broadcastBin);
     expect(reproduceText).toContain('node command…/broadcast');

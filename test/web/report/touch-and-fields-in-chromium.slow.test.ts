@@ -40,6 +40,13 @@ const cli = createCliRunner();
     throw new Error('No tap selected anything');
   };
 
+  it('names the program in its heading, and keeps each duration on one line', async () => {
+    await open();
+    expect(await page.locator('h1 code').textContent()).toMatch(/\w/);
+    const duration = page.locator('h1').getByText(/^[\d.]+ m?s$/);
+    expect(await duration.evaluate((node) => getComputedStyle(node).whiteSpace)).toBe('nowrap');
+  });
+
   it('selects a message on tap', async () => {
     await open();
     const selectedMessage = page.locator('#messages > [aria-live] > .message');

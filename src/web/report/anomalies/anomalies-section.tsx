@@ -6,6 +6,7 @@ import { LostUpdateDiagram } from './lost-update-diagram.tsx';
 import { KafkaLogTable } from './kafka-log-table.tsx';
 import { CounterChart } from './counter-chart.tsx';
 import { OperationTimeline } from './operation-timeline.tsx';
+import { Prose } from '../../shared/prose.tsx';
 import { useReport } from '../report-state.ts';
 import { PropagationDiagram } from '../propagation/propagation-diagram.tsx';
 import { getFindingLabel } from '../../../harness/checkers/finding-types.ts';
@@ -44,7 +45,9 @@ export function AnomaliesSection() {
   return (
     <section id="anomalies" aria-label="Anomalies">
       {selectedDiagram.caption.map((text) => (
-        <p key={text}>{text}</p>
+        <p key={text}>
+          <Prose text={text} />
+        </p>
       ))}
       {diagrams.length > 1 && (
         <nav aria-label="Select an anomaly">

@@ -7,6 +7,7 @@ import {
   toSeconds,
 } from '../../../harness/report/report-data.ts';
 import { formatPreciseDuration } from '../../shared/format.ts';
+import { Prose } from '../../shared/prose.tsx';
 import { getOutcomeColor, type Theme } from '../../shared/theme.ts';
 import { useReport } from '../report-state.ts';
 import { TimeChart, type ChartContent } from './time-chart.tsx';
@@ -64,9 +65,9 @@ function InboxDelayNote({ operations: { list }, run }: ReportData) {
   return (
     <p class="hint">
       Client messages have no network latency, but a request can still wait about{' '}
-      {formatPreciseDuration(meanLatencyMs / 1000)} in a node's inbox. As in Maelstrom, a node takes
-      one message at a time from its inbox and waits until that message is due. Messages that arrive
-      in the meantime queue behind it.
+      <Prose text={formatPreciseDuration(meanLatencyMs / 1000)} /> in a node's inbox. As in
+      Maelstrom, a node takes one message at a time from its inbox and waits until that message is
+      due. Messages that arrive in the meantime queue behind it.
     </p>
   );
 }

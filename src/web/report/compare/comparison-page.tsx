@@ -12,6 +12,7 @@ import { SpaceTimeDiagram } from '../../shared/space-time/space-time-diagram.tsx
 import { getRangeDuration, type TimeRange } from '../../shared/time-range.ts';
 import { FigureTable } from '../figure-table.tsx';
 import { buildFaultBands, buildMessageTable } from '../messages/build-message-table.ts';
+import { Prose } from '../../shared/prose.tsx';
 import { VerdictBadge } from '../verdict-badge.tsx';
 
 /** Number of messages before the divergence to include in the initial view. */
@@ -41,7 +42,7 @@ export function ComparisonPage({ data }: { data: Comparison }) {
         {divergedAt !== undefined && <h2>Where the runs diverge</h2>}
         {summaryLines.map((text, index) => (
           <p key={text} class={index === 0 ? 'reason accent' : ''}>
-            {text}
+            <Prose text={text} />
           </p>
         ))}
         {otherRuns.length > 1 && (

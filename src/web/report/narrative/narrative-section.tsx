@@ -1,3 +1,4 @@
+import { Prose } from '../../shared/prose.tsx';
 import { useReport } from '../report-state.ts';
 import { PropagationDiagram } from '../propagation/propagation-diagram.tsx';
 import {
@@ -22,7 +23,9 @@ export function NarrativeSection() {
   if (sentences.length === 0 && unfinished.length === 0) return null;
   return (
     <section id="story" aria-label="Run summary">
-      <p>{sentences.join(' ')}</p>
+      <p>
+        <Prose text={sentences.join(' ')} />
+      </p>
       {unfinished.length > 0 && <UnfinishedValues indexes={unfinished} />}
       {slowest !== undefined && (
         <>

@@ -4,6 +4,7 @@ import type { DiagramMessage } from '../../shared/space-time/message-table.ts';
 import { SpaceTimeDiagram } from '../../shared/space-time/space-time-diagram.tsx';
 import { buildFaultBands } from '../messages/build-message-table.ts';
 import { useReport } from '../report-state.ts';
+import { KILLED_NODE_HINT } from './holding-periods.ts';
 import { carriesNewValue, buildValueMarks, getPropagationRange } from './propagation.ts';
 
 /** Diagram height per node, in pixels. The total is clamped to `MIN_HEIGHT` and `MAX_HEIGHT`. */
@@ -46,6 +47,7 @@ export function PropagationDiagram({ value }: { value: number }) {
         {data.values?.list[value]?.isBound
           ? 'A node had the value by the start of its bold line. An arrow is a message that listed the value.'
           : 'A bold line means that the node has the value.'}{' '}
+        {data.values?.kills.length ? `${KILLED_NODE_HINT} ` : ''}
         Drag to pan. Ctrl+scroll or double-click to zoom.
       </p>
     </>

@@ -1,5 +1,4 @@
 import {
-  type FaultBand,
   type Microseconds,
   type RecordedMessage,
   type ReportData,
@@ -12,6 +11,7 @@ import {
   padTimeRange,
   clampTimeRange,
 } from '../../shared/time-range.ts';
+import { findNextKill, listHoldingPeriods } from './holding-periods.ts';
 
 /**
  * If a value propagated in less than this number of seconds, its diagram extends to the end of the
@@ -50,8 +50,10 @@ export function getPropagationRange(value: number, data: ReportData, span: TimeR
   const carriers = data.messages.list.filter((message) => carriesNewValue(message, value));
   for (const { sentAt, arrivedAt } of carriers) times.push(sentAt, ...arrivedAt);
   const kill =
-    otherHolders.length === 0 && holder ? findNextKill(holder, invokedAt, data.faults) : undefined;
-  if (kill) return addPadding(toRangeUntilLatest(invokedAt, [...times, kill.from]), span);
+    otherHolders.length === 0 && holder
+      ? findNextKill(data.values!.kills, holder, times[0]!)
+      : undefined;
+  if (kill) return addPadding(toRangeUntilLatest(invokedAt, [...times, kill.earliest]), span);
   const propagationRange = toRangeUntilLatest(invokedAt, times);
   const wasForwarded =
     otherHolders.length > 0 || carriers.some(({ src }) => data.run.nodes.includes(src));
@@ -79,36 +81,22 @@ function addPadding(range: TimeRange, span: TimeRange): TimeRange {
 }
 
 /**
- * Returns a diagram mark for the period in which each node had a value. Without a disk, the period
- * ends when the node is killed. The mark of the node that received the client's request has a
- * label.
+ * Returns a diagram mark for each period in which a node had a value. The first mark of the node
+ * that received the client's request has a label.
  */
 export function buildValueMarks(value: number, data: ReportData): LaneMark[] {
-  const { values, run, messages, faults, span } = data;
+  const { values, run, messages, span } = data;
   const recordedValue = values?.list[value];
   if (!recordedValue) return [];
   const request = messages.list.find(
     (message) => carriesNewValue(message, value) && !run.nodes.includes(message.src),
   );
-  return run.nodes.flatMap((name, node) => {
-    const delay = recordedValue.delays[node] ?? null;
-    if (delay === null) return [];
-    const receivedAt = recordedValue.invokedAt + delay;
-    const kill = run.options.disk ? undefined : findNextKill(name, receivedAt, faults);
-    const text = name === request?.dest ? `${recordedValue.text} added` : undefined;
-    return [
-      { node: name, at: toSeconds(receivedAt), until: toSeconds(kill?.from ?? span.to), text },
-    ];
-  });
-}
-
-/** Returns the first fault that kills `node` at or after `since`. */
-function findNextKill(
-  node: string,
-  since: Microseconds,
-  faults: readonly FaultBand[],
-): FaultBand | undefined {
-  return faults.find(
-    ({ kind, from, nodes }) => kind === 'kill' && from >= since && nodes?.includes(node),
+  return run.nodes.flatMap((node, index) =>
+    listHoldingPeriods(recordedValue, [index, node], values.kills).map(({ from, to }, period) => ({
+      node,
+      at: toSeconds(from),
+      until: toSeconds(Math.min(to, span.to)),
+      text: period === 0 && node === request?.dest ? `${recordedValue.text} added` : undefined,
+    })),
   );
 }

@@ -1,4 +1,5 @@
 import { formatPreciseDuration, formatTimeInSeconds } from '../format.ts';
+import { Prose } from '../prose.tsx';
 import { getMessageTypeColor, useTheme } from '../theme.ts';
 import { isClientName, type MessageTable, type DiagramMessage } from './message-table.ts';
 
@@ -26,7 +27,7 @@ export function MessageSummary({
         <span class="muted"> #{id}</span>
       </p>
       <p class="muted">
-        sent at {formatTime(table, sentAt)}, {describeArrivals(table, message)}
+        <Prose text={`sent at ${formatTime(table, sentAt)}, ${describeArrivals(table, message)}`} />
         {wasQueued(message) && ` (queued in the inbox of ${dest} behind a delayed message)`}
       </p>
       <code>{body}</code>

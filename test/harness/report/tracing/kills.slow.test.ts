@@ -68,3 +68,40 @@ it('the diagnosis gives a period for a kill that may have waited for replication
     'Value 7 was not restored after a restart: n0 received it but was killed between 1.00 s and 2.00 s',
   ]);
 });
+
+it.each<[string, (values: number[]) => unknown, (field: any) => number[], number]>([
+  ['exactly, if a message lists it', (values) => values, (field) => field, 1],
+  [
+    'no earlier than it did, if messages are encoded',
+    (values) => btoa(JSON.stringify(values)),
+    (field) => JSON.parse(atob(field)),
+    Infinity,
+  ],
+])(
+  'the report says when a restarted node had a value again: %s',
+  async (_, encode, decode, toleranceMs) => {
+    const format: WireFormat = (self) => ({
+      tick: () => self.send(self.peers, { type: 'push', all: encode([...self.values]) }),
+      push: ({ all }) => decode(all).forEach((value) => self.store(value)),
+    });
+    const kill: Fault = { kind: 'kill', nodes: ['n1'], from: 1.5, to: 2 };
+    const { lives, values } = await traceFormat(format, {
+      nodeCount: 2,
+      latency: 0,
+      schedule: [kill],
+    });
+    const [first, second] = lives.filter(({ id }) => id === 'n1') as [NodeLife, NodeLife];
+    const regained = values.filter(
+      ({ text }) => first.storedAt.has(+text) && second.storedAt.has(+text),
+    );
+    expect(regained.length).toBeGreaterThan(5);
+    // Without latency, a node stores a value when it is added. This relates the two clocks.
+    const own = values.find(({ node }) => node === 1)!;
+    const zeroMs = first.storedAt.get(+own.text)! - own.invokedAt / 1000;
+    for (const { text, regainedAt } of regained) {
+      const lateMs = zeroMs + regainedAt![1]![0]! / 1000 - second.storedAt.get(+text)!;
+      expect(lateMs).toBeGreaterThan(-1);
+      expect(lateMs).toBeLessThan(toleranceMs);
+    }
+  },
+);

@@ -57,8 +57,21 @@ it('createHeatScale ranges from 0 to the longest delay, and to at least 1 second
 });
 
 it('countMissingOverTime counts acknowledged values until each node receives them', () => {
-  const { times, missingCounts } = countMissingOverTime(values, 9);
+  const { times, missingCounts } = countMissingOverTime(
+    { list: values, kills: [] },
+    ['n0', 'n1'],
+    9,
+  );
   expect(times.at(-1)).toBe(9);
   expect(Math.max(...missingCounts)).toBe(2);
   expect(missingCounts.at(-1)).toBe(1); // The last value never reached the second node.
+});
+
+it('countMissingOverTime counts the values of a killed node until it has them again', () => {
+  const list = [{ ...value(0, 0, 0), regainedAt: [[], [4e6]] }];
+  const kills = [2e6, 6e6].map((at) => ({ node: 'n1', earliest: at, restartedAt: at + 1e6 }));
+  expect(countMissingOverTime({ list, kills }, ['n0', 'n1'], 9)).toEqual({
+    times: [0, 2, 2, 4, 4, 6, 6, 9],
+    missingCounts: [0, 0, 1, 1, 0, 0, 1, 1],
+  });
 });
