@@ -28,6 +28,7 @@ export interface PlayerBundleInput {
     captions?: Readonly<Record<number, string>>;
     requests?: Readonly<Record<number, string>>;
     choices: readonly string[];
+    isFailure?: boolean;
   }[];
 }
 

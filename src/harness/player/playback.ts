@@ -28,9 +28,13 @@ export class Playback {
   /**
    * Returns the frame after each step.
    *
+   * @param onStep Awaited before each step that has to run, with the number of finished steps.
    * @throws UsageError if a step is invalid. The message includes the step number.
    */
-  async getFrames(choices: readonly string[]): Promise<readonly Frame[]> {
+  async getFrames(
+    choices: readonly string[],
+    onStep?: (count: number) => unknown,
+  ): Promise<readonly Frame[]> {
     const firstDifference = choices.findIndex(
       (choice, index) => choice !== this.#frames[index]?.choice,
     );
@@ -39,7 +43,10 @@ export class Playback {
       return this.#frames.slice(0, choices.length);
     }
     if (firstDifference < this.#frames.length) this.rewind();
-    for (const choice of choices.slice(this.#frames.length)) await this.#add(choice);
+    for (const choice of choices.slice(this.#frames.length)) {
+      if (onStep) await onStep(this.#frames.length);
+      await this.#add(choice);
+    }
     return this.#frames;
   }
 

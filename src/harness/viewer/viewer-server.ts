@@ -13,9 +13,10 @@ import { listRuns } from '../results/list-runs.ts';
 import { INSPECTION_FILE } from '../results/run-writer.ts';
 import { isReplayableFailure, readRunFile } from '../results/saved-run.ts';
 import { findComparableRuns, renderRunComparison } from './comparison-page.ts';
+import { PageBuilds } from './page-builds.ts';
 import { type HeaderLink, type RunPages, addSiteHeader } from './page-header.ts';
 import { formatRunTitle } from './run-names.ts';
-import { toErrorPage, toRunsPage } from './runs-page.ts';
+import { toErrorPage, toRunsPage, toWaitingPage } from './runs-page.ts';
 import { toViewerPage } from './viewer-page.ts';
 
 interface ViewerServerOptions {
@@ -89,6 +90,7 @@ export async function startViewerServer(
 
 function createViewerApp({ root, forwardUrl, example, player }: ViewerServerOptions): Hono {
   const feed = new LiveFeed(forwardUrl);
+  const builds = new PageBuilds();
   const app = new Hono();
   app.use(async (context, next) => {
     await next();
@@ -101,18 +103,25 @@ function createViewerApp({ root, forwardUrl, example, player }: ViewerServerOpti
   );
   app.get(
     '/nodes',
-    servePage(root, () => toViewerPage(example)),
+    servePage(root, ({ req }) => {
+      const run = req.query('run');
+      const exists = run === undefined || resolveRunFile(root, run, INSPECTION_FILE);
+      return exists ? toViewerPage(example) : undefined;
+    }),
   );
   if (player.handleConnection) app.get('/play', acceptWebSocket(player.handleConnection));
   app.get(
     '/play',
     servePage(
       root,
-      ({ req }) => {
-        const { run, node } = req.query();
+      async (context) => {
+        const { run, node } = context.req.query();
         const file = run === undefined ? undefined : resolveRunFile(root, run, 'run.json');
         const exists = run === undefined ? isPlayableNode(player, node) : file !== undefined;
-        return exists ? player.renderPage(file && dirname(file), node) : undefined;
+        if (!exists) return undefined;
+        const build = () => player.renderPage(file && dirname(file), node);
+        const page = await (file && isFromBrowser(context) ? builds.poll(file, build) : build());
+        return typeof page === 'string' ? page : toWaitingPage(page);
       },
       player.nodes,
     ),
@@ -150,13 +159,19 @@ function createViewerApp({ root, forwardUrl, example, player }: ViewerServerOpti
   app.get('/:workload/:name', ({ req, redirect, notFound }) =>
     resolveRunFile(root, req.path.slice(1), 'report.html') ? redirect(`${req.path}/`) : notFound(),
   );
-  app.notFound(({ req, text }) =>
-    ['GET', 'HEAD'].includes(req.method)
-      ? text('Not found.\n', 404)
-      : text('Method not allowed. Use GET or HEAD.\n', 405),
-  );
+  app.notFound((context) => {
+    const { req, text, html } = context;
+    if (!['GET', 'HEAD'].includes(req.method))
+      return text('Method not allowed. Use GET or HEAD.\n', 405);
+    if (!isFromBrowser(context)) return text('Not found.\n', 404);
+    const { pathname, search } = new URL(req.url);
+    const message = `There is no page at ${pathname}${search}. If it belongs to a run, that run was deleted, or saved in another store. Choose Runs to list the runs in this store.`;
+    return html(addSiteHeader(toErrorPage(message, 'Page not found'), pathname), 404);
+  });
   return app;
 }
+
+const isFromBrowser = ({ req }: Context) => req.header('accept')?.includes('text/html') === true;
 
 /** Truncates a string to 123 bytes, the maximum length of a WebSocket close reason in RFC 6455. */
 function toCloseReason(text: string): string {

@@ -33,6 +33,7 @@ export function PlayPage({
   const [hasTimeline, setHasTimeline] = useState(false);
   const [slide, setSlide] = useState<{ name: string; format: 'png' | 'svg' }>();
   const { at } = branches;
+  const notice = scenario?.isFailure && scenario.captions?.[0];
   const stepBack = () => player.goTo(at - 1);
   const save = (format: 'png' | 'svg') => {
     const scenarioPrefix = at <= (scenario?.choices.length ?? 0) ? `${scenario?.name} ` : '';
@@ -118,7 +119,10 @@ export function PlayPage({
         >
           {sentence}
           {at === 1 && !hasNext && ' Click a node to send it a request.'}
-          {isEnd && ' End of the scenario. You can continue with your own steps.'}
+          {player.isSeekingFailure && ' Looking for the step that causes the failure…'}
+          {isEnd &&
+            !player.isSeekingFailure &&
+            ' End of the scenario. You can continue with your own steps.'}
         </p>
         <p class="problem" role="alert">
           {problem ?? frame.problem ?? predictedFailure?.text}
@@ -142,6 +146,7 @@ export function PlayPage({
       </main>
       <aside>
         <CommandInput player={player} />
+        {at > 1 && notice && <p class="node-warning">{notice}</p>}
         {frame.warnings.map((text) => (
           <p key={text} class="node-warning">
             Warning: {text}

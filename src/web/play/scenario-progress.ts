@@ -1,4 +1,5 @@
 import type { Branches } from '../../harness/player/branches.ts';
+import type { Frame } from '../../harness/player/frame.ts';
 
 /** A predefined run that the player offers in its scenario menu. */
 export interface Scenario {
@@ -9,6 +10,8 @@ export interface Scenario {
   requests?: Readonly<Record<number, string>>;
   /** The scenario's steps, such as `cut n0 n1`. */
   choices: readonly string[];
+  /** Whether the steps reproduce the failure of a saved run. */
+  isFailure?: boolean;
 }
 
 /** The scenario that the current run follows, if any, and its text for the current step. */
@@ -23,8 +26,26 @@ export interface ScenarioProgress {
 }
 
 /** Returns the number of steps before a scenario's first prompt, which is at least 1. */
-export function countStepsBeforePrompt({ requests = {} }: Scenario): number {
+function countStepsBeforePrompt({ requests = {} }: Scenario): number {
   return Math.max(1, Number(Object.keys(requests)[0] ?? 1));
+}
+
+/** Returns the step at which the page opens a scenario. A saved run opens at its end. */
+export function getFirstShownStep(scenario: Scenario, startsAtPrompt: boolean): number {
+  if (scenario.isFailure) return scenario.choices.length;
+  return startsAtPrompt ? countStepsBeforePrompt(scenario) : 1;
+}
+
+/**
+ * Returns the number of the first step that violates an invariant. Without one, returns the step that
+ * makes a failure unavoidable, or else the last step.
+ */
+export function findFailingStep(
+  frames: readonly Pick<Frame, 'problem'>[],
+  unavoidableSince = frames.length,
+): number {
+  const violation = frames.findIndex(({ problem }) => problem !== undefined);
+  return violation === -1 ? unavoidableSince : violation + 1;
 }
 
 /**

@@ -411,8 +411,8 @@ describeInChromium('the player in Chromium', () => {
     const file = join(cli.folder, 'wrong.html');
     expect(await cli.run(['play', folder as string, '-o', file])).toMatchObject({ status: 0 });
     page = await open(pathToFileURL(file).href);
-    await page.locator('.ahead button').last().click();
     await page.getByText(/no node will ever return value/).waitFor();
+    await page.locator('.fatal [aria-current=step]').waitFor();
     expect(await page.locator('.fatal').textContent()).toMatch(/^kill/);
   });
 });

@@ -4,13 +4,13 @@ import type { Player } from '../use-player.ts';
 /** Lists the executed and upcoming steps of the current run, and the other branches. */
 export function StepList({ player }: { player: Player }) {
   const { choices, at, others } = player.branches;
+  const firstViolation = player.frames.findIndex(({ problem }) => problem !== undefined);
   /**
    * Returns whether this step is the first to violate an invariant or to make a failure
    * unavoidable.
    */
   const causesFailure = (index: number) =>
-    index + 1 === player.predictedFailure?.since ||
-    index === player.frames.findIndex(({ problem }) => problem !== undefined);
+    index + 1 === player.predictedFailure?.since || index === firstViolation;
   const current = useRef<HTMLLIElement>(null);
   useEffect(() => {
     const { current: step } = current;
