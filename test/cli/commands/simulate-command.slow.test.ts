@@ -68,13 +68,19 @@ describe('maelstate test --simulate', () => {
     expect(readTrace()).not.toEqual(firstTrace);
   });
 
-  it('warns when a fault had no effect, and reports UNKNOWN with --strict', async () => {
+  it('reports UNKNOWN when a fault had no effect, except with --maelstrom-rules', async () => {
     const rareLossCommand = `${simulation} --nemesis loss --loss 0.000001 --seed 1`;
     const { status, stdout } = await run(rareLossCommand);
     expect(stdout).toMatch(
-      /untested {2}Some faults had no effect, .*: fault loss\. This alone does not fail the test\.\n/,
+      /^UNKNOWN .*\nSome faults had no effect, [^]*untested {2}.*: fault loss\n/m,
     );
-    expect([status, (await run(`${rareLossCommand} --strict`)).status]).toEqual([0, 2]);
+    const readResult = (name: string) => readFileSync(join(folder, 'store/latest', name), 'utf8');
+    expect(readResult('results.edn')).toMatch(/:valid\? :unknown}\n$/);
+    expect(JSON.parse(readResult('results.json'))).toMatchObject({
+      'valid?': 'unknown',
+      'maelstrom-valid?': true,
+    });
+    expect([status, (await run(`${rareLossCommand} --maelstrom-rules`)).status]).toEqual([2, 0]);
   });
 
   it('mentions immediate disk syncs when play cannot reproduce a failure in a run with disks', async () => {

@@ -28,7 +28,9 @@ test('on Windows, the pause fault is rejected unless the test is simulated', asy
     status: 254,
     stderr: expect.stringContaining('WSL 2'),
   });
-  expect(await runTest('--nemesis pause --simulate')).toMatchObject({ status: 0 });
+  expect(await runTest('--nemesis pause --simulate --rate 100 --seed 1')).toMatchObject({
+    status: 0,
+  });
 });
 
 test("on Windows, a kill reaches the node's process", async () => {

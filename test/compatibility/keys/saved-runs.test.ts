@@ -14,7 +14,8 @@ it('saved runs keep every known file and key', async () => {
   const keys = new KeyRecorder();
   const faults = `--nemesis ${FAULTS} --nemesis-interval 1`;
   for (const [node, options, status] of [
-    ['g-set', `-w g-set --node-count 3 --disk keep --time-limit 5 ${faults}`, 0],
+    // The run is too short for every fault to have an effect, so its verdict is unknown.
+    ['g-set', `-w g-set --node-count 3 --disk keep --time-limit 5 ${faults}`, 2],
     // This node has no disk, so a restart loses values and the run is invalid.
     [
       'simple-gossip',

@@ -394,12 +394,16 @@ describe('TestChecker', () => {
     ]);
   });
 
-  it('warns about faults that had no effect', () => {
+  it('gives no default verdict if a fault had no effect', () => {
     const results = createChecker(halfSuccessful).conclude({
       nemesis: { affected: { kill: 0, partition: 3 } },
     });
     expect(results.findings).toEqual([
-      expect.objectContaining({ maelstrom: true, evidence: [{ fault: 'kill' }] }),
+      expect.objectContaining({
+        maelstrom: true,
+        default: 'unknown',
+        evidence: [{ fault: 'kill' }],
+      }),
     ]);
   });
 

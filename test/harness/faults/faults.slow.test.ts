@@ -214,10 +214,10 @@ describe('fault injection', () => {
     ['starts after the time limit', { kind: 'loss', from: 9, to: 10, probability: 1 }],
     ['is too short to drop a message', { kind: 'loss', from: 2.01, to: 2.02, probability: 1 }],
     ['pauses an idle node', { kind: 'pause', from: 2.01, to: 2.011, nodes: ['n0'] }],
-  ] as [string, Fault][])('warns about a fault that %s', async (_, fault) => {
+  ] as [string, Fault][])('gives no verdict after a fault that %s', async (_, fault) => {
     const test = { node: beacon, workload: 'echo', nodeCount: 3, schedule: [fault] };
     const { valid, results } = await simulate({ ...test, timeLimit: 8, rate: 0.1 });
-    expect([valid, results['strictly-valid?']]).toEqual([true, 'unknown']);
+    expect([valid, results['valid?']]).toEqual(['unknown', true]);
     expect(results.findings).toMatchObject([
       { type: 'untested', evidence: [{ fault: fault.kind }] },
     ]);

@@ -19,7 +19,7 @@ describe('services in simulated time', () => {
       { kind: 'loss', from: 0, to: 10, probability: 1 },
     ];
     const { valid, results, history, messages } = await simulate({ ...baseTest, schedule });
-    expect([valid, results.nemesis?.affected]).toEqual([true, { partition: 0, loss: 0 }]);
+    expect([valid, results.nemesis?.affected]).toEqual(['unknown', { partition: 0, loss: 0 }]);
     const toService = messages.filter(({ dest }) => dest === 'seq-kv').length;
     expect(toService).toBeGreaterThan(30);
     expect(results.net?.servers['msg-count']).toBe(2 * toService);
