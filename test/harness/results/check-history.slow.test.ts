@@ -245,3 +245,19 @@ it('checking a history closes its file, also after an error', () => {
   expect(() => check('{"type":\n{}')).toThrow('line 1');
   expect(readdirSync('/dev/fd').length).toBeLessThanOrEqual(before);
 });
+
+it.each([
+  ['completed', [7, 7], false],
+  ['completed', [7, 8], true],
+  ['interrupted', [7, 7], 'unknown'],
+  ['failed', [7, 7], 'unknown'],
+  ['failed', [7, 8], 'unknown'],
+])('a custom checker gives a run that %s with the IDs %j the verdict %s', (end, ids, valid) => {
+  const custom = { ...findWorkload('unique-ids'), createSource: () => ({}) as never };
+  const events = buildSequentialHistory(ids.map((id) => ['generate', null, 'ok', id]));
+  const runFolder = mkdtempSync(join(folder, 'run-'));
+  const file = join(runFolder, 'history.ndjson');
+  writeFileSync(file, events.map((event) => JSON.stringify(event)).join('\n'));
+  writeFileSync(join(runFolder, 'run.json'), JSON.stringify({ ...run, end }));
+  expect(checkHistory(file, custom, {})['valid?']).toBe(valid);
+});
