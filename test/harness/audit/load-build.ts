@@ -104,7 +104,7 @@ export async function loadBuild(root: string) {
         history: readLines(join(folder, 'history.ndjson')),
         journal: readLines(join(folder, 'messages.ndjson')),
         loadBeganAt: JSON.parse(read('run.json')).loadBeganAt,
-        results: JSON.parse(read('results.json')),
+        results: test.outcome.results,
       },
       rerun,
     };
