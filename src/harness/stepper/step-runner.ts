@@ -10,7 +10,7 @@ import type { Turns } from './turns.ts';
 export type NodeStep =
   | { verb: 'restart'; isEmpty?: boolean; isInitOnly?: boolean }
   | { verb: 'setup' }
-  | { verb: 'kill'; isForever?: boolean }
+  | { verb: 'kill'; isForever?: boolean; isUnsynced?: boolean }
   | { verb: 'fire'; place?: number | undefined }
   | { verb: 'pass'; ms?: number; isPause?: boolean };
 

@@ -22,7 +22,7 @@ export interface StepperNode {
   /** The node's clock in milliseconds since the Unix epoch, if it is simulated. */
   readonly now?: number | undefined;
   /** The node's disk, if it has one. Its contents survive a kill. */
-  readonly disk: { erase(): void } | undefined;
+  readonly disk: { erase(): void; loseUnsynced?(): void } | undefined;
   /** Calls a function of the module's view on the node's clock, if the clock is simulated. */
   observe?<T>(read: () => T): T;
   start(): void;

@@ -1,5 +1,14 @@
 import { expect, it } from '@jest/globals';
-import { defineNode, defineProtocol, Json, message, reply, request, type View } from 'maelstate';
+import {
+  defineNode,
+  defineProtocol,
+  Json,
+  message,
+  reply,
+  request,
+  type View,
+  responseTo,
+} from 'maelstate';
 import { type AnyStateMachine, assign, emit, setup } from 'xstate';
 import type { Bounds } from '../../../../src/harness/model-checker/bounds.ts';
 import { play, simulate } from '../../../../src/testing.ts';
@@ -87,7 +96,12 @@ it('verify, like the simulator, delivers gossip between init and topology after 
 
 it('verify checks invariants between init and topology after a restart', async () => {
   const append = emit(({ event }: any) => ({ type: 'disk.append', records: [event.body.message] }));
-  const machine = createNode({ broadcast: { actions: [store, append, reply()] } });
+  // A reply before the sync would be a shorter violation.
+  const acknowledge = emit(({ context }: any) => responseTo(context.pending));
+  const machine = createNode({
+    broadcast: { actions: [store, append, assign({ pending: ({ event }: any) => event })] },
+    'disk.synced': { guard: ({ context }: any) => context.pending, actions: acknowledge },
+  });
   const view: View<any> = {
     node: ({ context }) => ({ values: context.isReady ? [] : context.values }),
     invariant: ([node]) => (node?.values!.length ? 'has values before topology' : undefined),
