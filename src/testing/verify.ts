@@ -5,6 +5,7 @@ import { resolveTestWorkload } from '../harness/runner/test-options.ts';
 import { withSettings } from '../harness/workloads/generators/settings.ts';
 import { UsageError } from '../node/wire/usage-error.ts';
 import { type Bounds, boundsSchema, DEFAULT_BOUNDS } from '../harness/model-checker/bounds.ts';
+import { countDefaultOperations } from '../harness/model-checker/operations.ts';
 import { describeEnd } from '../harness/model-checker/result.ts';
 import { verifyCluster as verifyAll } from '../harness/model-checker/verify.ts';
 import { createProgram, type NodeWithWorkload, omitUndefined } from './node-under-test.ts';
@@ -58,15 +59,13 @@ export async function verify({
   view,
   ...overrides
 }: VerifiedCluster): Promise<Verification> {
-  const bounds = { ...DEFAULT_BOUNDS, ...omitUndefined(overrides) } as Bounds;
+  const bounds: Bounds = { ...DEFAULT_BOUNDS, ...(omitUndefined(overrides) as Partial<Bounds>) };
   const validator = Schema.Compile(boundsSchema);
   if (!validator.Check(bounds)) throw new UsageError(describeSchemaViolation(validator, bounds));
   const program = { ...createProgram(node, options), ...(view && { view }) };
-  const result = await verifyAll(
-    program,
-    withSettings(resolveTestWorkload({ workload }), settings),
-    bounds,
-  );
+  const tested = withSettings(resolveTestWorkload({ workload }), settings);
+  bounds.operations = overrides.operations ?? countDefaultOperations(tested, bounds.nodeCount);
+  const result = await verifyAll(program, tested, bounds);
   for (const warning of result.warnings) process.emitWarning(warning);
   const { end, choices, problem, hint, states, transitions, depth } = result;
   return {

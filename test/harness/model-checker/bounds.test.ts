@@ -1,10 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import {
   type Bounds,
-  boundsSchema,
+  DEFAULT_BOUNDS,
   suggestLowerBounds,
 } from '../../../src/harness/model-checker/bounds.ts';
-import { getOptionDefaults } from '../../../src/node/api/define-node.ts';
 
 const cases: [Partial<Bounds>, boolean, string[]][] = [
   [{}, true, ['--timers 1', '--node-count 2']],
@@ -16,7 +15,7 @@ const cases: [Partial<Bounds>, boolean, string[]][] = [
 
 describe('suggestLowerBounds', () => {
   it.each(cases)('for bounds %j and hasTimers = %s suggests %j', (overrides, hasTimers, flags) => {
-    const bounds = { ...getOptionDefaults(boundsSchema), ...overrides } as Bounds;
+    const bounds = { ...DEFAULT_BOUNDS, ...overrides } as Bounds;
     expect(suggestLowerBounds(bounds, hasTimers)).toEqual(flags);
   });
 });

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals';
 import { view } from '../../../src/replication/raft/view.ts';
-import { getOptionDefaults, type NodeProgram } from '../../../src/node/api/define-node.ts';
+import { type NodeProgram } from '../../../src/node/api/define-node.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
-import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
+import { type Bounds, DEFAULT_BOUNDS } from '../../../src/harness/model-checker/bounds.ts';
 import { verifyCluster } from '../../../src/harness/model-checker/verify.ts';
 import { bugs } from '../../replication/raft/injected-bugs.ts';
 
@@ -39,7 +39,7 @@ it('verify finds the Figure 8 bug when a leader commits an earlier-term entry by
     ...bugs['commits earlier-term entries by counting replicas'],
     view,
   };
-  const bounds = { ...getOptionDefaults(boundsSchema), script, operations: 0, timers: 3 } as Bounds;
+  const bounds = { ...DEFAULT_BOUNDS, script, operations: 0, timers: 3 } as Bounds;
   const result = await verifyCluster(program, findWorkload('lin-kv'), bounds);
   expect(result).toMatchObject({
     end: 'problem',

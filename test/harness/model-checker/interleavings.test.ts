@@ -1,18 +1,14 @@
 import { expect, it } from '@jest/globals';
 import { defineProtocol, Json, message, type NodeInput, reply, request, Type } from 'maelstate';
 import { assign, emit, setup } from 'xstate';
-import {
-  getOptionDefaults,
-  type NodeDefinition,
-  toNodeDefinition,
-} from '../../../src/node/api/define-node.ts';
+import { type NodeDefinition, toNodeDefinition } from '../../../src/node/api/define-node.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
 import { getScenarioEnding } from '../../../src/harness/scenario/fault-free-run.ts';
 import { summarizeFinding } from '../../../src/harness/scenario/findings.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
 import {
   type Bounds,
-  boundsSchema,
+  DEFAULT_BOUNDS,
   describeBounds,
 } from '../../../src/harness/model-checker/bounds.ts';
 import { verifyCluster } from '../../../src/harness/model-checker/verify.ts';
@@ -72,7 +68,7 @@ async function findViolation(
 ): Promise<string> {
   const program = (toNodeDefinition(createNodeMachine(config)) as NodeDefinition).create({});
   const bounds = {
-    ...getOptionDefaults(boundsSchema),
+    ...DEFAULT_BOUNDS,
     nodeCount: 2,
     operations: 1,
     ...overrides,
@@ -234,7 +230,7 @@ it('verify finds a deadlock that occurs only if a killed node stays down', async
 
 it('describeBounds lists only the bounds that differ from the defaults', () => {
   const bounds = {
-    ...getOptionDefaults(boundsSchema),
+    ...DEFAULT_BOUNDS,
     timers: 2,
     drops: 1,
     links: 'ordered',
@@ -242,5 +238,5 @@ it('describeBounds lists only the bounds that differ from the defaults', () => {
   expect(describeBounds(bounds)).toBe(
     'with at most 2 timers and 1 dropped message, on ordered links',
   );
-  expect(describeBounds(getOptionDefaults(boundsSchema) as Bounds)).toBe('');
+  expect(describeBounds(DEFAULT_BOUNDS)).toBe('');
 });

@@ -11,7 +11,7 @@ import { getOptionDefaults, type NodeProgram } from '../../../src/node/api/defin
 import { findInvariantViolations } from '../../../src/harness/scenario/invariant-violations.ts';
 import { createMachineTarget } from '../../../src/harness/stepper/machine-target.ts';
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
-import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
+import { type Bounds, DEFAULT_BOUNDS } from '../../../src/harness/model-checker/bounds.ts';
 import { type ModelCheckResult, verifyCluster } from '../../../src/harness/model-checker/verify.ts';
 import { runs } from '../../support/runs.ts';
 import { QUICK } from './model-check-machine.ts';
@@ -25,7 +25,7 @@ function createRaftProgram(overrides: object = {}): NodeProgram {
 }
 
 function modelCheck(program: NodeProgram, bounds: Partial<Bounds>): Promise<ModelCheckResult> {
-  const resolvedBounds = { ...getOptionDefaults(boundsSchema), operations: 0, ...bounds } as Bounds;
+  const resolvedBounds = { ...DEFAULT_BOUNDS, operations: 0, ...bounds } as Bounds;
   return verifyCluster(program, findWorkload('lin-kv'), resolvedBounds, QUICK);
 }
 

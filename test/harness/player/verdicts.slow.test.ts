@@ -20,7 +20,7 @@ import { predictFailure } from '../../../src/harness/player/predict-failure.ts';
 import { createScenarioTarget } from '../../../src/harness/player/scenario-target.ts';
 
 import { findWorkload } from '../../../src/harness/workloads/find-workload.ts';
-import { type Bounds, boundsSchema } from '../../../src/harness/model-checker/bounds.ts';
+import { type Bounds, DEFAULT_BOUNDS } from '../../../src/harness/model-checker/bounds.ts';
 import { verifyCluster } from '../../../src/harness/model-checker/verify.ts';
 import {
   getOptionDefaults,
@@ -125,7 +125,7 @@ it.each<[string, NodeModule, string, string[], string]>([
       ...(module.view && { view: module.view }),
     };
     const bounds = { operations: 0, timers: 0, script: choices.join('\n') };
-    const resolvedBounds = { ...getOptionDefaults(boundsSchema), ...bounds } as Bounds;
+    const resolvedBounds = { ...DEFAULT_BOUNDS, ...bounds } as Bounds;
     const { problem = '', end } = await verifyCluster(
       program,
       findWorkload(workload),
