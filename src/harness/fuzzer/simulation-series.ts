@@ -1,16 +1,20 @@
 import { crc32 } from 'node:zlib';
 import type { Results } from '../checkers/checker.ts';
 import type { Journal, NetworkMessage } from '../cluster/network/network.ts';
+import { watchModuleVariables } from '../cluster/simulated-node/module-variables.ts';
 import type { Nanoseconds } from '../cluster/time/clock.ts';
 import { runSimulation, type Simulation, type SimulationOutcome } from '../runner/simulate.ts';
 import { runOnce } from '../runner/simulation/single-run.ts';
 import { runTrials } from '../runner/simulation/trial-runs.ts';
+import { getOrAdd } from '../utils/get-or-add.ts';
+
+const watchers = new WeakMap<object, ReturnType<typeof watchModuleVariables>>();
 
 /**
  * Runs many simulations of one program. Loading its module for every node would be slow, and would
  * pile up the module's effects, such as open files. The nodes therefore share one instance until
- * that makes a difference. To find out, runs 1, 2, 4, 8, and so on, are repeated with isolated
- * nodes, and so are the failures that `confirms` selects.
+ * a run changes one of its variables. To find state that can't be watched, runs 1, 2, 4, 8, and so
+ * on, are repeated with isolated nodes, and so are the failures that `confirms` selects.
  */
 export class SimulationSeries {
   /** Whether sharing has made a difference. If so, the earlier passing runs prove nothing. */
@@ -26,8 +30,10 @@ export class SimulationSeries {
     simulation: Omit<Simulation, 'journals' | 'inspect'>,
     isFailure = (results: Results) => results['strictly-valid?'] !== true,
   ): Promise<SimulationOutcome> {
+    const { program } = simulation;
+    const findChange = getOrAdd(watchers, program.machine, () => watchModuleVariables(program));
     this.needsIsolation ||= (await runTrials(simulation)).needsIsolation;
-    if (this.needsIsolation || !simulation.program.another) return runSimulation(simulation);
+    if (this.needsIsolation || !program.another) return runSimulation(simulation);
 
     const isSample = Number.isInteger(Math.log2(++this.runCount));
     const withChecksum = (sum: Journal) => ({ ...simulation, journals: isSample ? [sum] : [] });
@@ -36,6 +42,8 @@ export class SimulationSeries {
     const shared = await runOnce(withChecksum(sharedSum), { modules: 'shared' }).catch(
       () => undefined,
     );
+    this.needsIsolation = findChange() !== undefined;
+    if (this.needsIsolation) return runSimulation(simulation);
     const { seed } = simulation.options;
     const needsConfirmation = (results: Results) =>
       isFailure(results) &&

@@ -137,14 +137,14 @@ it('verify does not trust final reads that come from a module variable', async (
 });
 
 it.each([
-  ['owner ??= input.nodeId', true],
-  ['owner = input.nodeId', false],
+  ['hidden.owner ??= input.nodeId', true],
+  ['hidden.owner = input.nodeId', false],
 ])('verify says whether its regression test passes: %s', async (code, passes) => {
   write(
     'node.ts',
     `import { defineProtocol, Json, reply, request } from 'maelstate';
      import { setup } from 'xstate';
-     let owner;
+     const hidden = new (class { #id; get owner() { return this.#id; } set owner(id) { this.#id = id; } })();
      export default setup({ schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }) }) }).createMachine({
        context: ({ input }) => ({ owner: (${code}) }),
        on: { echo: { actions: reply(({ context, event }) => ({ echo: context.owner === 'n0' ? event.body.echo : 'wrong' })) } },
@@ -204,7 +204,7 @@ it.each([
   });
 });
 
-it('verify accepts a module variable that changes only the order of a final read', async () => {
+it('verify names a module variable that changes, although no sampled path shows an effect', async () => {
   write(
     'node.ts',
     `import { defineProtocol, Json, reply, request } from 'maelstate';
@@ -217,7 +217,9 @@ it('verify accepts a module variable that changes only the order of a final read
        on: { add: { actions: [store, reply()] }, read: { actions: reply(({ context: { elements } }) => ({ value: reads++ % 3 ? elements : elements.toReversed() })) } },
      });`,
   );
-  expect(await run('verify --node-count 1 --operations 2', 'g-set')).toMatchObject({ status: 0 });
+  expect((await run('verify --node-count 1 --operations 2', 'g-set')).stderr).toContain(
+    'changes the variable "reads"',
+  );
 });
 
 it.each(

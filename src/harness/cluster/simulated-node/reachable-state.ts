@@ -11,6 +11,12 @@ export interface Part {
   value: unknown;
 }
 
+/** Returns the contents of an object that count, or `undefined` if all of them do. */
+type SelectContents = (
+  value: object,
+  isUsers: (target: Function) => boolean,
+) => unknown[] | undefined;
+
 type Variables = [name: string, value: unknown][];
 
 /** Everything that some functions can reach in one copy of their module, except a library's own data. */
@@ -19,12 +25,14 @@ export class ReachableState {
   readonly parts: readonly Part[];
   readonly #roots: readonly Part[];
   readonly #code: BundleCode | undefined;
+  readonly #select: SelectContents | undefined;
   /** Reading a closure is slow, so the result is kept unless one of its variables may be reassigned. */
   readonly #closures = new Map<Function, { variables: Variables; isFixed: boolean }>();
   readonly #isUsers = new Map<Function, boolean>();
 
   /** @param code Without it, every function counts as the user's. */
-  constructor(roots: readonly Part[], code: BundleCode | undefined) {
+  constructor(roots: readonly Part[], code: BundleCode | undefined, select?: SelectContents) {
+    this.#select = select;
     this.#roots = roots;
     this.#code = code;
     this.parts = this.#listParts();
@@ -66,8 +74,10 @@ export class ReachableState {
       if (!isObject(value) || seen.has(value) || isSchema(value)) continue;
       seen.add(value);
       const isFunction = typeof value === 'function';
-      if (!isFunction || this.#isUserFunction(value))
-        for (const content of listContents(value)) parts.push({ root, variable, value: content });
+      const contents =
+        this.#select?.(value, (target) => this.#isUserFunction(target)) ??
+        (!isFunction || this.#isUserFunction(value) ? listContents(value) : []);
+      for (const content of contents) parts.push({ root, variable, value: content });
       if (!isFunction) continue;
       for (const [name, content] of this.#getClosure(value))
         parts.push({ root, variable: name.startsWith('[[') ? variable : name, value: content });

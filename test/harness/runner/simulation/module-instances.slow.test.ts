@@ -130,6 +130,19 @@ describe('a series of simulations', () => {
     }
   });
 
+  it.each([true, false])(
+    'stops sharing in a run that is no sample if a variable changes: %s',
+    async (changes) => {
+      const seen = new Map<string, number>();
+      const note = ({ context }: any) => void (changes && seen.set(context.nodeId, 1));
+      const getCode = () => ({ text: String(note), isMinified: false });
+      const program = { ...load(() => ({ actions: note })), getCode };
+      const series = Object.assign(new SimulationSeries(), { runCount: 8 });
+      await series.run({ options, program });
+      expect(series.needsIsolation).toBe(changes);
+    },
+  );
+
   it('stops sharing if a module variable changes only the messages between nodes', async () => {
     const program = load(() => {
       let count = 0;
