@@ -278,3 +278,9 @@ it('nodes that need their own module keep it near the limit of open files', asyn
     status: 0,
   });
 });
+
+it('a test of real processes says that it skips the invariants of a view', async () => {
+  writeNode('export const view = { node: () => ({}), invariant: () => undefined };');
+  const { stdout } = await run('test --node-count 1 --time-limit 0.5 --rate 20');
+  expect(stdout).toMatch(/^ *invariants {2}not checked/m);
+});
