@@ -19,10 +19,14 @@ const causes: Mistake[] = [
     name: 'a crash in a child actor, beside a warning',
     edits: [
       ['ticker.ts', 'event.counts', 'event.body.counts'],
-      ['counter.ts', "['count',", "[emit({ type: 'cuont' }), 'count',"],
+      [
+        'counter.ts',
+        "['count',",
+        "[emit({ type: 'log', level: 'warning', text: 'miscount' }), 'count',",
+      ],
       ['counter.ts', 'import { assign,', 'import { assign, emit,'],
     ],
-    shows: ['child actor "ticker"', "(reading 'counts')", 'ticker.ts:4', '"cuont"'],
+    shows: ['child actor "ticker"', "(reading 'counts')", 'ticker.ts:4', 'miscount'],
   },
   {
     name: 'a crash with a multiline message and no stack frame',
@@ -105,7 +109,7 @@ const variants: Mistake[] = [
   {
     name: 'a misspelled emitted event',
     edits: [['ticker.ts', "'send'", "'sned'"]],
-    shows: ['unknown type "sned"'],
+    shows: ['unknown event type "sned"'],
   },
   {
     name: 'a misspelled delay',

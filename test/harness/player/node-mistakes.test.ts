@@ -13,11 +13,10 @@ function createTarget(entry: unknown) {
 }
 
 it('the player shows a warning from startup once, in every frame', async () => {
-  const frames = await new Playback(createTarget(emit({ type: 'sned' }))).getFrames([
-    'start 2',
-    'kill n0',
-  ]);
-  const expected = { warnings: [expect.stringContaining('"sned"')] };
+  const frames = await new Playback(
+    createTarget(emit({ type: 'log', level: 'warning', text: 'low on space' })),
+  ).getFrames(['start 2', 'kill n0']);
+  const expected = { warnings: [expect.stringContaining('low on space')] };
   expect(frames).toMatchObject([expected, expected]);
 });
 

@@ -72,7 +72,7 @@ const replicationCases: [says: string, wrong: Case, right: Case][] = [
     [{}, kills(['n0', 2], ['n1', 2])],
   ],
   ['Action "tellOther" is not implemented', [{ telling: 'tellOther' }], [{}]],
-  ['emitted an event of unknown type "sned"', [{ emits: 'sned' }], [{}]],
+  ['unknown event type "sned"', [{ emits: 'sned' }], [{}]],
 ];
 
 /** Caches the output by scenario, because many cases share the same correct scenario. */

@@ -165,11 +165,15 @@ describe.each([
     expect(run(config)).toMatchObject({ hasStarted: false, warnings: [], failures });
   });
 
-  it.each([
-    ['unknown type "sned"', onGo(emit({ type: 'sned' }))],
-    ['fires only once', { initial: 'up', states: { up: { after: { 5: 'up' } } } }],
-  ])('warns once: %s', (text, config) => {
-    expect(run(config)).toMatchObject({ warnings: [expect.stringContaining(text)], failures: [] });
+  it('fails a machine that emits an event of an unknown type', () => {
+    const failures = [expect.stringMatching(/cannot emit "sned".* unknown event type/)];
+    expect(run(onGo(emit({ type: 'sned' })))).toMatchObject({ warnings: [], failures });
+  });
+
+  it('warns once about a timer that fires only once', () => {
+    const warnings = [expect.stringContaining('fires only once')];
+    const config = { initial: 'up', states: { up: { after: { 5: 'up' } } } };
+    expect(run(config)).toMatchObject({ warnings, failures: [] });
   });
 
   it.each([false, true])(
@@ -187,7 +191,7 @@ describe.each([
   );
 });
 
-it.each([undefined, null, 1])('an rpc whose dest is %s warns once and times out', async (dest) => {
+it.each([undefined, null, 1])('an rpc whose dest is %s fails the node', async (dest) => {
   const node: any = setup({
     schemas: defineProtocol({ echo: request({ echo: Json }, { echo: Json }) }),
   }).createMachine({
@@ -199,13 +203,9 @@ it.each([undefined, null, 1])('an rpc whose dest is %s warns once and times out'
     on: { echo: { actions: reply(({ event }: any) => ({ echo: event.body.echo })) } },
   } as never);
   const test = { node, workload: 'echo', nodeCount: 1 } as const;
-  const { valid, logs, messages } = await simulate({ ...test, timeLimit: 1, rate: 20, seed: 1 });
-  expect(valid).toBe(true);
-  expect(logs.map(({ text }) => text)).toEqual([
-    expect.stringContaining(`dest is ${dest}`),
-    'timeout',
-    'timeout',
-  ]);
+  const { valid, summary, messages } = await simulate({ ...test, timeLimit: 1, rate: 20, seed: 1 });
+  expect(valid).toBe(false);
+  expect(summary).toMatch(new RegExp(`cannot send "hello".* dest is ${dest}`));
   expect(messages.filter(({ body }) => body.type === 'hello')).toEqual([]);
-  expect((await verify({ ...test, operations: 1 })).complete).toBe(true);
+  expect((await verify({ ...test, operations: 1 })).problem).toContain(`dest is ${dest}`);
 });
