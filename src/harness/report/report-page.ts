@@ -30,7 +30,8 @@ export function isCurrentReportVersion(page: string): boolean {
  * @param script The JavaScript source to embed in the page.
  */
 export function toReportPage(data: ReportData, script: string): string {
-  return toPage(`${data.run.workload} ${data.run.name}`, data, script);
+  const { workload, name, challenge } = data.run;
+  return toPage(`${challenge ? `Challenge ${challenge}:` : workload} ${name}`, data, script);
 }
 
 /** Renders the page that compares two runs. It uses the same script as the report page. */

@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { createCommandLine } from '../../support/processes/command-line.ts';
 import { echoBin, faultyBin } from '../../support/processes/cli-runner.ts';
@@ -161,9 +162,7 @@ describe('maelstate challenge', () => {
   it('runs one challenge, records the result, and prints any overridden options', async () => {
     const echo = `challenge 1 --bin ${echoBin} --simulate --seed 1`;
     const { status, stdout } = await run(echo);
-    expect(stdout).toMatch(
-      /test -w echo --bin \S+ --simulate --seed 1 --node-count 1 --time-limit 10/,
-    );
+    expect(stdout).toMatch(/repeat .* challenge 1 --bin \S+ --simulate --seed 1\n/);
     expect(stdout).toMatch(/\nNext challenge: 2, Unique IDs: .*\nChallenge 1, Echo: passed\n$/);
     expect(status).toBe(0);
     expect((await run('challenge')).stdout).toMatch(
@@ -174,6 +173,24 @@ describe('maelstate challenge', () => {
     );
     const rerun = await run('rerun --rate 10');
     expect(rerun.stdout).toMatch(/Challenge 1, Echo: passed, with .*--time-limit 2 .*--rate 10\n$/);
+  });
+
+  it('gives a run that misses a target one verdict everywhere', async () => {
+    const first = await run(
+      `challenge 3d --bin ${broadcastBin} --simulate --seed 1 --time-limit 1 --node-count 3 --latency 900`,
+    );
+    const reason = /Challenge 3d failed: \w+ latency: \d+ ms \(missed the target/;
+    expect(first.stdout).toMatch(new RegExp(`^INVALID .*\n${reason.source}`, 'm'));
+    expect((await run('store')).stdout).toMatch(
+      new RegExp(`invalid.*${reason.source.slice(0, 19)}`),
+    );
+    const page = readFileSync(join(folder, 'store/latest/report.html'), 'utf8');
+    const [, packed] = /id="report-data">([^<]*)/.exec(page)!;
+    const report = JSON.parse(String(gunzipSync(Buffer.from(packed!, 'base64'))));
+    expect(report.run.verdict).toEqual({ 'valid?': false, reason: expect.stringMatching(reason) });
+    const [, command] = /repeat .*? (challenge .*)/.exec(first.stdout)!;
+    const repeats = [await run(command!), await run('rerun'), await run('rerun --test-count 1')];
+    expect([first, ...repeats].map(({ status }) => status)).toEqual([1, 1, 1, 1]);
   });
 
   it('runs every challenge that has a node with --all, and reports challenges that cannot run', async () => {

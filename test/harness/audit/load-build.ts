@@ -60,7 +60,9 @@ export async function loadBuild(root: string) {
     );
     const challenge = workload === 'broadcast' && !noHeal ? { bounds } : {};
     const { results } = test.outcome;
-    const { passed, missed, reached } = assessChallenge(challenge, [{ ...test, results }]);
+    const { passed, missed, reached } = assessChallenge(challenge, [
+      { ...test, ...test.assessed, results },
+    ]);
     // The first line of an invalid test repeats its headline.
     const lines = [...missed.slice(test.verdict.reason === null ? 0 : 1), ...reached];
     return [...lines, ...(passed ? ['The challenge passed'] : [])].flatMap((text) =>

@@ -147,14 +147,14 @@ describe('assessChallenge', () => {
     ]);
   });
 
-  it('reports the amount by which each target was missed', () => {
+  it('reports each target that was missed', () => {
     const tests = [{ verdict: valid, results: createResults(34.217, 350, 600) }];
     expect(assessChallenge(efficient, tests)).toEqual({
       passed: false,
       reached: ['median latency: 350 ms (target: below 400 ms)'],
       missed: [
-        'messages per operation: 34.22, 4.22 over the limit (target: below 30)',
-        'maximum latency: 600 ms, exactly at the limit (target: below 600 ms)',
+        'messages per operation: 34.22 (missed the target: below 30)',
+        'maximum latency: 600 ms (missed the target: below 600 ms)',
       ],
     });
   });

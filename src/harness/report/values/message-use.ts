@@ -1,3 +1,4 @@
+import { quote } from '../../../node/wire/quote.ts';
 import { formatSuccessPercent } from '../../checkers/operation-counter.ts';
 import { isClient, isReply } from '../../cluster/network/network.ts';
 import { isService } from '../../cluster/services/services.ts';
@@ -16,20 +17,21 @@ const BUSY_SENDER_FACTOR = 2;
 /** The kinds of messages that deliver no new value, in the singular and the plural. */
 const KINDS = {
   reply: ['reply', 'replies'],
-  repeat: ['repeat of values that it had', 'repeats of values that it had'],
+  repeat: ['message with known values', 'messages with known values'],
   empty: ['message without values', 'messages without values'],
   undelivered: ['undelivered message with values', 'undelivered messages with values'],
 } as const;
 
 /** Describes the messages that count toward a target for messages per operation. */
-export function describeMessageUse(
-  recording: RecordedRun,
-  run: SavedRunRecord,
-): string | undefined {
+export function describeMessageUse(recording: RecordedRun, run: SavedRunRecord): string {
   const lines = describeDeliveries(recording, run) ?? [];
   // Unless every delivery was traced, a field that seems to list values can be a counter.
   const retries = describeEarlyRetries(run, lines.length > 0 ? recording.tracer : undefined);
-  return (retries ? lines.toSpliced(1, 0, retries) : lines).join('\n') || undefined;
+  const types = Object.entries(run.results.net?.servers['by-type'] ?? {})
+    .toSorted(([, a], [, b]) => b['msg-count'] - a['msg-count'])
+    .map(([type, { 'msg-count': count }]) => `${count} ${quote(type)}`);
+  if (retries) lines.splice(1, 0, retries);
+  return [`Messages by type: ${formatShortList(types, 'more types')}`, ...lines].join('\n');
 }
 
 /** Returns `undefined` unless the run shows which message first brought each value to each node. */

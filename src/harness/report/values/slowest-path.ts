@@ -42,7 +42,8 @@ export function describeSlowestPath(
   const last = [...hops.keys()].findLast((node) => getDelay(node) === getLongestDelay(value));
   const path: string[] = [];
   // A client's request can wait in the network behind an earlier message.
-  let flightMs = (hops.get(origin)?.flight ?? 0) / NANOSECONDS_PER_MS;
+  const requestMs = (hops.get(origin)?.flight ?? 0) / NANOSECONDS_PER_MS;
+  let flightMs = requestMs;
   for (let node = last; node !== origin; node = hops.get(node)!.src) {
     if (node === undefined || !hops.has(node) || path.includes(node)) return undefined;
     path.unshift(node);
@@ -51,5 +52,6 @@ export function describeSlowestPath(
   if (path.length === 0) return undefined;
   const stops = path.map((node) => `${node} (${Math.round(getDelay(node) / 1000)} ms)`);
   const waitMs = Math.max(0, Math.round(getLongestDelay(value) / 1000 - flightMs));
-  return `The slowest value, ${value.text}, reached ${last} in ${formatCountedNoun(path.length, 'hop')}: ${[origin, ...stops].join(' → ')}. It spent ${waitMs} ms of that time waiting at nodes`;
+  const start = requestMs < 0.5 ? origin : `client → ${origin} (${Math.round(requestMs)} ms)`;
+  return `The slowest value, ${value.text}, reached ${last} in ${formatCountedNoun(path.length, 'hop')}: ${[start, ...stops].join(' → ')}. It spent ${waitMs} ms of that time waiting at nodes`;
 }

@@ -40,9 +40,12 @@ function isLatency(facts: Facts, share: number, ms: string): boolean {
  */
 function isSplit(text: string, messages: Message[]): boolean {
   const getCount = (noun: string) => Number(new RegExp(`(\\d+) ${noun}`).exec(text)?.[1] ?? 0);
-  const [replies, repeats, empty, undelivered] = ['repl', 'repeat', 'message', 'undel'].map(
-    getCount,
-  );
+  const [replies, repeats, empty, undelivered] = [
+    'repl',
+    'messages? with known',
+    'messages? without',
+    'undel',
+  ].map(getCount);
   const others = messages.filter(({ body }) => body.in_reply_to === undefined);
   const isBetween = (count: number, hasArrived: boolean) => {
     const bodies = others.flatMap(({ body, arrivals }) =>
@@ -92,11 +95,9 @@ const UNIT = '(?: ms)?';
 /** The lines that `challenge` prints after a test. */
 export const CHALLENGE_RULES: Rule[] = [
   rule(
-    `(median latency|maximum latency|messages per operation): NUMBER${UNIT}(?:, (?:NUMBER${UNIT} over|(exactly) at) the limit)? \\(target: below NUMBER${UNIT}\\)`,
-    ({ facts }, metric, value, excess, exactly, limit) => {
-      const difference = Number(value) - Number(limit);
-      const isMissed = exactly ? difference === 0 : isAbout(excess ?? '0', difference);
-      const isCompared = (excess ?? exactly) === undefined ? difference <= 0 : isMissed;
+    `(median latency|maximum latency|messages per operation): NUMBER${UNIT} \\((missed the )?target: below NUMBER${UNIT}\\)`,
+    ({ facts }, metric, value, missed, limit) => {
+      const isCompared = missed ? Number(value) >= Number(limit) : Number(value) <= Number(limit);
       if (metric.startsWith('messages')) return isCompared && isAbout(value, getMessageRate(facts));
       return isCompared && isLatency(facts, metric.startsWith('median') ? 0.5 : 1, value);
     },
@@ -148,6 +149,16 @@ export const CHALLENGE_RULES: Rule[] = [
       );
     },
   ),
+  rule('Messages by type: TEXT', ({ facts }, text) => {
+    const types = getServerMessages(facts).map(({ body }) => body.type);
+    const listed = [...text.matchAll(/(\d+) "(\w+)"/g)];
+    return (
+      listed.length === Math.min(4, new Set(types).size) &&
+      listed.every(
+        ([, count, type]) => types.filter((other) => other === type).length === Number(count),
+      )
+    );
+  }),
   rule('Busiest senders: TEXT', ({ facts }, text) => {
     const named = [...text.matchAll(new RegExp(`(n\\d+) with ${SHARE}`, 'g'))];
     const countFrom = (node: string) =>

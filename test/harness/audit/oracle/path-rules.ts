@@ -123,12 +123,13 @@ export const PATH_RULES: Rule[] = [
     },
   ),
   rule(
-    'The slowest value, NUMBER, reached NODE in NUMBER hops?: (n\\d+(?: → n\\d+ \\(\\d+ ms\\))+)\\. It spent NUMBER ms of that time waiting at nodes',
+    'The slowest value, NUMBER, reached NODE in NUMBER hops?: (?:client → (?=n\\d+ \\())?(n\\d+(?: \\(\\d+ ms\\))?(?: → n\\d+ \\(\\d+ ms\\))+)\\. It spent NUMBER ms of that time waiting at nodes',
     ({ facts }, text, last, hopCount, path, waitMs) => {
       const value = Number(text);
       const add = getAdd(facts, value);
       const nodes = toNodes(path);
-      const delays = [...path.matchAll(/(\d+) ms/g)].map(([, ms]) => ms!);
+      const delays = [...path.matchAll(/→ n\d+ \((\d+) ms/g)].map(([, ms]) => ms!);
+      const requestMs = /^n\d+ \((\d+)/.exec(path)?.[1] ?? '0';
       const allDelays = getValues(facts).flatMap((other) =>
         facts.nodes.flatMap((node) => {
           const at = findFirstDelivery(facts, other, node)?.arrivals[0];
@@ -150,6 +151,7 @@ export const PATH_RULES: Rule[] = [
           );
       return (
         isAbout(delays.at(-1)!, longest) &&
+        isAbout(requestMs, flights[0]!) &&
         isAbout(waitMs, longest - sum(flights)) &&
         String([nodes[0], nodes.at(-1), delays.length]) === String([add.node, last, hopCount]) &&
         delays.every((ms, index) => {

@@ -33,11 +33,16 @@ it.each(Object.keys(VISIBLE_FORMATS))(
   },
 );
 
-it.each(Object.keys(HIDDEN_FORMATS))('no target is explained with %s', async (name) => {
-  const { recording, run } = await traceFormat(HIDDEN_FORMATS[name]!, busy);
-  expect(describeSlowestPath(recording, run)).toBeUndefined();
-  expect(describeMessageUse(recording, run)).toBeUndefined();
-});
+const ONLY_TYPES = /^Messages by type: .*$/;
+
+it.each(Object.keys(HIDDEN_FORMATS))(
+  'only the message types explain a target with %s',
+  async (name) => {
+    const { recording, run } = await traceFormat(HIDDEN_FORMATS[name]!, busy);
+    expect(describeSlowestPath(recording, run)).toBeUndefined();
+    expect(describeMessageUse(recording, run)).toMatch(ONLY_TYPES);
+  },
+);
 
 /** A client adds 5 at n0 of a line of three nodes. */
 async function describeUse(format: WireFormat, schedule: Fault[] = []) {
@@ -49,7 +54,8 @@ async function describeUse(format: WireFormat, schedule: Fault[] = []) {
 it('the use of messages counts acknowledgments as not new, and names no average sender', async () => {
   const { use } = await describeUse(VISIBLE_FORMATS['messages whose acknowledgments repeat them']!);
   expect(use?.split('\n')).toEqual([
-    'Of 4 messages, 2 (50.0 %) delivered no value that was new to the receiver: 2 repeats of values that it had',
+    'Messages by type: 2 "push" and 2 "ack"',
+    'Of 4 messages, 2 (50.0 %) delivered no value that was new to the receiver: 2 messages with known values',
     '1 (25.0 %) was sent after every value had reached every node, at 0.20 s',
   ]);
 });
@@ -66,10 +72,12 @@ it('the use of messages is not stated if a service can be the receiver', async (
     broadcast: ({ message }) =>
       self.send('lin-kv', { type: 'write', key: 'last', value: message, msg_id: 1 }),
   }));
-  expect((await describeUse(backsUp)).use).toBeUndefined();
+  expect((await describeUse(backsUp)).use).toMatch(ONLY_TYPES);
 });
 
-it('no target is explained if a value was lost', async () => {
+it('only the message types explain a target if a value was lost', async () => {
   const cut: Fault = { kind: 'partition', shape: 'one', from: 0, to: 1, cuts: { n2: ['n1'] } };
-  expect(await describeUse(flood(...plain), [cut])).toEqual({});
+  expect(await describeUse(flood(...plain), [cut])).toEqual({
+    use: expect.stringMatching(ONLY_TYPES),
+  });
 });
