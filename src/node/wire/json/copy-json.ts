@@ -22,16 +22,20 @@ export function copyMessageBody<T extends object>(body: T): T {
  * and the parts that serialize themselves lazily for `jsonPieces`.
  */
 export function copyUnfrozenJson<T>(value: T): T {
+  return copyUnfrozen(value, MAX_DEPTH);
+}
+
+function copyUnfrozen<T>(value: T, depth: number): T {
   if (typeof value !== 'object' || value === null || 'toJsonPieces' in value) return value;
   const isArray = Array.isArray(value);
   const isPlain = isArray || Object.getPrototypeOf(value) === Object.prototype;
-  if (!isPlain || hasToJson(value)) return copyJson(value);
+  if (!isPlain || hasToJson(value) || depth === 0) return copyJson(value);
   const source = value as Record<PropertyKey, unknown>;
   const clone = () => (isArray ? [...value] : { ...source }) as typeof source;
   let result = Object.isFrozen(source) ? source : clone();
   for (const key of isArray ? value.keys() : Object.keys(source)) {
     const item = result[key];
-    const copied = copyUnfrozenJson(item);
+    const copied = copyUnfrozen(item, depth - 1);
     if (Object.is(copied, item)) continue;
     if (result === source) result = clone();
     result[key] = copied;

@@ -93,3 +93,10 @@ it('copyUnfrozenJson shares a deeply frozen part', () => {
   const frozen = Object.freeze({ items: Object.freeze([1]) });
   expect(copyUnfrozenJson({ frozen }).frozen).toBe(frozen);
 });
+
+it.each([false, true])('copyUnfrozenJson reports a cycle as JSON does (frozen: %s)', (isFrozen) => {
+  const cycle: { items: unknown[] } = { items: [] };
+  cycle.items.push(cycle);
+  if (isFrozen) for (const part of [cycle, cycle.items]) Object.freeze(part);
+  expect(() => copyUnfrozenJson(cycle)).toThrow(/circular structure/);
+});
