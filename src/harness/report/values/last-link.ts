@@ -72,10 +72,14 @@ export function findLastLink(
     ({ src, dest, sentAt }) => lacking.includes(dest) && sentAt >= (since.get(src) ?? Infinity),
   );
   const attempt = findAttempt(value);
+  const [fallback = origin] =
+    senders.length > 0 || !lacking.includes(origin)
+      ? senders
+      : nodes.filter((node) => !lacking.includes(node));
   const link = chooseLink(senders, chances, attempt) ??
     findIdleLink(senders, lacking, list, run.options) ?? {
-      src: senders[0] ?? origin,
-      dest: lacking[0]!,
+      src: fallback,
+      dest: lacking.find((node) => node !== fallback) ?? fallback,
     };
   const isOnLink = (message: Link) => isSameLink(message, link);
   const sent = attempt && isOnLink(attempt) ? attempt : chances.find(isOnLink);
@@ -112,11 +116,14 @@ function findSenders(
   relayed: readonly RecordedMessage[],
   { noHeal }: SavedRunRecord['options'],
 ): Map<EndpointId, number> {
-  // A node that only a read shows to have the value has no known time of arrival.
-  const keepers = (path?.holders ?? [])
-    .filter(({ node, messageId }) => messageId !== undefined || node === origin)
+  const holders = (path?.holders ?? [])
     .toSorted((a, b) => b.firstAt - a.firstAt || b.messageId! - a.messageId!)
     .filter(({ node }) => !lacking.includes(node) && !path?.missingFrom.includes(node));
+  // A node that only a read shows to have the value has no known time of arrival.
+  const traced = holders.filter(
+    ({ node, messageId }) => messageId !== undefined || node === origin,
+  );
+  const keepers = traced.length > 0 ? traced : holders;
   // A node may not be meant to relay, unless the origin can't deliver the value anymore.
   const needsRelay = noHeal || !keepers.some(({ node }) => node === origin);
   const senders = keepers.filter(
