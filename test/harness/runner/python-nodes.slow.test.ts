@@ -73,7 +73,7 @@ const cases: Case[] = [
     'counter_key_error',
     '-w g-counter --time-limit 3 --rate 20',
     'invalid',
-    /^INVALID.*\nError on n0, n1, n2: KeyError: 'value'\n[^]*key_error\.py", line \d+, in /,
+    /^INVALID.*\n.*\n\n *error {2}.* n0, n1, n2[^]*KeyError: 'value'\n[^]*key_error\.py", line \d+, in /,
   ],
   [
     'unique_ids',

@@ -112,21 +112,3 @@ export function faultAffectsNodes(fault: Fault, nodes: readonly EndpointId[]): b
   }
   return !('nodes' in fault) || fault.nodes.some((node) => nodes.includes(node));
 }
-
-/**
- * Returns the partition that blocks messages to `node` at the given time, with the blocked senders
- * and the partition's start time.
- */
-export function findInboundPartition(
-  node: EndpointId,
-  time: Microseconds,
-  schedule: readonly Fault[],
-): { nodes: readonly EndpointId[]; since: Microseconds; fault: Fault } | undefined {
-  for (const fault of schedule) {
-    if (!('cuts' in fault) || fromSeconds(fault.from) > time || fromSeconds(fault.to) < time)
-      continue;
-    const nodes = fault.cuts[node] ?? [];
-    if (nodes.length > 0) return { nodes, since: fromSeconds(fault.from), fault };
-  }
-  return undefined;
-}

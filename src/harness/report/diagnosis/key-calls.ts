@@ -3,7 +3,7 @@ import { quote } from '../../../node/wire/quote.ts';
 import { groupBy } from '../../utils/group-by.ts';
 import type { Suspicion } from '../../checkers/finding.ts';
 import { createMisuseFinding } from './misuse.ts';
-import type { ServedRequest, ServiceCall } from '../recording/call-recorder.ts';
+import type { ServiceCall } from '../recording/call-recorder.ts';
 
 /** Formats the key that a call accesses, such as `key "sum" in seq-kv`. */
 export const formatCallKey = ({ request, service }: ServiceCall) =>
@@ -85,13 +85,4 @@ export function createLostUpdateFinding(overwrites: readonly UnsafeOverwrite[]):
   const sorted = overwrites.toSorted((a, b) => Number(showsLoss(b)) - Number(showsLoss(a)));
   for (const overwrite of sorted) finding.add({ why: [describeOverwrite(overwrite)] });
   return finding;
-}
-
-/** Describes a failed cas after which the node still sent its client a success reply. */
-export function describeIgnoredCasFailure(
-  { service, node, request, reply }: ServiceCall,
-  { reply: clientReply }: ServedRequest,
-): string {
-  const rejection = `${service} rejected the request ${quote(request)} from ${node} (${reply.text as string})`;
-  return `${rejection}, but ${node} still replied ${quote(clientReply?.type)} to its client. When a cas fails, read the key again and retry.`;
 }

@@ -13,14 +13,9 @@ import {
 } from '../report-data.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
 
-/** The adds that may be missing from a counter's final read, and the reason. */
+/** Adds that total exactly the amount that is missing from a counter's final read, and their fate. */
 interface Shortfall {
-  /**
-   * Set if the adds total exactly the missing amount. Otherwise, `asks` offers the explanation as a
-   * hypothesis.
-   */
   why: string[];
-  asks?: string[];
   isKill?: boolean;
   operations: CauseOperation[];
 }
@@ -54,7 +49,7 @@ export function createShortfallFinder(
       return sumDeltas(unreplicated) === 0 ? [] : [{ node, at, unreplicated }];
     });
     const lost = [...new Set(losses.flatMap(({ unreplicated }) => unreplicated))];
-    if (getMaxEffect(lost, missingAmount) === 0) return [];
+    if (sumDeltas(lost) !== missingAmount) return [];
     const killClauses = [...new Set(losses.map(({ node }) => node))].map((node) => {
       const times = losses
         .filter((loss) => loss.node === node)
@@ -63,8 +58,7 @@ export function createShortfallFinder(
     });
     const pronoun = killClauses.length > 1 ? 'they' : 'it';
     const explanation = `${formatWordList(killClauses)} before ${pronoun} replicated acknowledged adds that total ${sumDeltas(lost)}`;
-    const cause = toExplanation(explanation, sumDeltas(lost), missingAmount);
-    return [{ ...cause, operations: lost, isKill: cause.why.length > 0 }];
+    return [{ why: [explanation], operations: lost, isKill: true }];
   };
   const findAddsLostInPartitions = (reader: string, missingAmount: number): Shortfall[] => {
     const partitions = schedule.flatMap((fault) => {
@@ -83,7 +77,7 @@ export function createShortfallFinder(
     const missed = adds.filter(({ node, endedAt }) =>
       partitions.some((period) => isSenderBlocked(node, endedAt, period)),
     );
-    if (getMaxEffect(missed, missingAmount) < Math.abs(missingAmount)) return [];
+    if (sumDeltas(missed) !== missingAmount) return [];
     const groups = [
       ...groupBy(partitions, ({ blockedSenders }) => formatWordList(blockedSenders.toSorted())),
     ];
@@ -95,9 +89,7 @@ export function createShortfallFinder(
     });
     const senders = groups.length === 1 ? groups[0]![0] : 'the blocked nodes';
     const explanation = `A partition blocked messages ${clauses.join(', and ')}. The adds accepted by ${senders} during that time total ${sumDeltas(missed)}`;
-    return [
-      { ...toExplanation(explanation, sumDeltas(missed), missingAmount), operations: missed },
-    ];
+    return [{ why: [explanation], operations: missed }];
   };
   return ({ value, process }) => {
     const missingAmount = total - Number(value);
@@ -107,33 +99,6 @@ export function createShortfallFinder(
       findAddsLostInKills(missingAmount)[0] ?? findAddsLostInPartitions(reader, missingAmount)[0]
     );
   };
-}
-
-/**
- * Reports an explanation as a fact if it accounts for exactly the missing amount, and otherwise as
- * a question.
- */
-function toExplanation(
-  explanation: string,
-  sum: number,
-  missingAmount: number,
-): Pick<Shortfall, 'why' | 'asks'> {
-  return sum === missingAmount
-    ? { why: [explanation] }
-    : {
-        why: [],
-        asks: [
-          `${explanation}. Could that explain part of the difference of ${Math.abs(missingAmount)} from the sum of the acknowledged adds?`,
-        ],
-      };
-}
-
-/**
- * Returns how much of a difference the loss of some adds can explain. Losing a positive add only
- * lowers a sum, and losing a negative add only raises it.
- */
-function getMaxEffect(adds: readonly { by: number }[], missingAmount: number): number {
-  return Math.abs(sumDeltas(adds.filter(({ by }) => by * missingAmount > 0)));
 }
 
 /** A period during which a partition blocked messages from some senders to one node. */

@@ -7,7 +7,6 @@ import { createMisuseFinding } from './misuse.ts';
 import { describeCachedReply } from './stale-reads.ts';
 import {
   groupCallsByKey,
-  describeIgnoredCasFailure,
   createLostUpdateFinding,
   formatCallKey,
   findUnsafeOverwrites,
@@ -94,10 +93,12 @@ class CounterKey {
     const getAddsWithSign = (sign: number) =>
       writerAdds.filter(({ body }) => Math.sign(Number(body.delta)) === sign);
     const possiblyLost = getAddsWithSign(-errorSign);
+    // A failed cas matches an add only by its delta, which proves nothing unless the amounts add up.
+    const { finding, lostSum } = this.#findIgnoredCasFailures(possiblyLost);
     return [
       this.#findDuplicateAdds(getAddsWithSign(errorSign)),
       ...(possiblyLost.length > 0 ? [this.#findLostUpdates()] : []),
-      this.#findIgnoredCasFailures(possiblyLost),
+      ...(isWithin(this.value + lostSum, range) ? [finding] : []),
     ];
   }
 
@@ -134,8 +135,9 @@ class CounterKey {
     return false;
   }
 
-  #findIgnoredCasFailures(adds: readonly ServedRequest[]): Finding {
+  #findIgnoredCasFailures(adds: readonly ServedRequest[]): { finding: Finding; lostSum: number } {
     const finding = createMisuseFinding('refused cas');
+    let lostSum = 0;
     for (const [index, call] of this.#calls.entries()) {
       const { request, reply, pendingRequests } = call;
       if (request.type !== 'cas' || reply.type !== 'error') continue;
@@ -152,10 +154,14 @@ class CounterKey {
           matchingAdds.some((matchingAdd) => laterCall.pendingRequests.includes(matchingAdd)),
       );
       if (wasRetried) continue;
-      const why = describeIgnoredCasFailure(call, add);
-      addExplanation(finding, why);
+      lostSum += delta;
+      const rejection = `${call.service} rejected the request ${quote(request)} from ${call.node} (${reply.text as string})`;
+      addExplanation(
+        finding,
+        `${rejection}, but ${call.node} still replied "add_ok" to its client. When a cas fails, read the key again and retry.`,
+      );
     }
-    return finding;
+    return { finding, lostSum };
   }
 
   /**

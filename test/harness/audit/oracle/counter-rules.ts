@@ -45,15 +45,10 @@ const isDoubled = (facts: Facts) =>
   getWrongReads(facts).some(({ result }) => getValidSums(facts).includes(result / 2));
 
 /** A shortfall is stated as a fact only if it is exactly what some final read lacks. */
-function explainsDifference(facts: Facts, total: string, difference: string | undefined): boolean {
-  return getWrongReads(facts).some(({ result }) => {
-    const missing = getTotal(getAcknowledged(facts)) - result;
-    return difference ? Math.abs(missing) === Number(difference) : missing === Number(total);
-  });
+function explainsDifference(facts: Facts, total: string): boolean {
+  const expected = getTotal(getAcknowledged(facts));
+  return getWrongReads(facts).some(({ result }) => expected - result === Number(total));
 }
-
-const QUESTION =
-  '(?:\\. Could that explain part of the difference of NUMBER from the sum of the acknowledged adds\\?)?';
 
 /** The statements about counters. */
 export const COUNTER_RULES: Rule[] = [
@@ -126,8 +121,8 @@ export const COUNTER_RULES: Rule[] = [
     facts.adds.every(({ input }) => input === 0),
   ),
   rule(
-    `(n\\d+ was killed at .+?) before (?:it|they) replicated acknowledged adds that total NUMBER${QUESTION}`,
-    ({ facts }, kills, total, difference) => {
+    `(n\\d+ was killed at .+?) before (?:it|they) replicated acknowledged adds that total NUMBER`,
+    ({ facts }, kills, total) => {
       const clauses = [...kills.matchAll(/(n\d+) was killed at ([^n]+(?:nd [^n]+)*)/g)];
       const unsent = clauses.flatMap(([, node, times]) =>
         times!.match(/\d+\.\d+/g)!.flatMap((time) => {
@@ -146,14 +141,12 @@ export const COUNTER_RULES: Rule[] = [
           );
         }),
       );
-      return (
-        getTotal(distinct(unsent)) === Number(total) && explainsDifference(facts, total, difference)
-      );
+      return getTotal(distinct(unsent)) === Number(total) && explainsDifference(facts, total);
     },
   ),
   rule(
-    `A partition blocked messages (from .+? s)\\. The adds accepted by [^.]+ during that time total NUMBER${QUESTION}`,
-    ({ facts }, clauses, total, difference) => {
+    `A partition blocked messages (from .+? s)\\. The adds accepted by [^.]+ during that time total NUMBER`,
+    ({ facts }, clauses, total) => {
       const periods = clauses.split(', and ').flatMap((clause) => {
         const nodes = toNodes(clause);
         const reader = nodes.pop()!;
@@ -173,7 +166,7 @@ export const COUNTER_RULES: Rule[] = [
           ({ senders, fault }) => senders.includes(node) && fault!.from <= end && end <= fault!.to,
         ),
       );
-      return getTotal(accepted) === Number(total) && explainsDifference(facts, total, difference);
+      return getTotal(accepted) === Number(total) && explainsDifference(facts, total);
     },
   ),
   rule(

@@ -15,18 +15,13 @@ import { completeOptions } from '../../../../src/harness/runner/test-options.ts'
  * Finds the cause of a log anomaly. Clients send to n0 at 1 s and 3 s, receive `offsets`, and poll
  * n1 at 4 s.
  */
-function explain(
-  offsets: number[],
-  schedule: Fault[],
-  list: RecordedMessage[] = [],
-  { outcome = 'ok' as 'ok' | 'fail', sampleInterval = 1 } = {},
-) {
+function explain(offsets: number[], schedule: Fault[], list: RecordedMessage[] = []) {
   const options = { ...completeOptions({ workload: 'kafka', nodeCount: 3 }), workload: '' };
   const inEvidence = new Map(
     [1, 3, 4].map((second, event) => {
       const [invokedAt, endedAt] = [second * 1e6, second * 1e6];
       const process = second === 4 ? 1 : 0;
-      return [event, { process, text: '', invokedAt, endedAt, outcome }];
+      return [event, { process, text: '', invokedAt, endedAt, outcome: 'ok' as const }];
     }),
   );
   const rows = offsets.map((offset, event): LogDiagramRow => {
@@ -37,7 +32,7 @@ function explain(
     span: { from: 0, to: 5e6 },
     additions: [],
     operations: { list: [], total: 0, sampleInterval: 1 },
-    messages: { list, before: 0, total: list.length, sampleInterval },
+    messages: { list, before: 0, total: list.length, sampleInterval: 1 },
     calls: new CallRecorder(),
     traffic: new TrafficSummary(),
     inEvidence,
@@ -52,7 +47,7 @@ function explain(
   return findCause({ picture: { kind: 'log', rows, polls: [{ process: 1, event: 2 }] } });
 }
 
-it('the cause finder suspects a partition that dropped a message to the polled node', () => {
+it('the cause finder draws a message that a partition dropped, but does not blame it', () => {
   const partition: Fault = {
     kind: 'partition',
     from: 2,
@@ -72,33 +67,25 @@ it('the cause finder suspects a partition that dropped a message to the polled n
   const lost = { id: 1, src: 'n0', dest: 'n1', type: '', body: '', sentAt: 3.1e6, arrivedAt: [] };
   expect(explain([0, 1], [{ ...partition, to: 5 }], [delivered, lost])).toMatchObject({
     why: [],
-    asks: [
-      'n0 accepted “send 2” at 3.00 s, but a partition dropped its next message to n1. Does n0 resend lost messages?',
-    ],
+    suspectedFaults: [],
+    messages: [{ src: 'n0', dest: 'n1', arrivedAt: [] }],
   });
-  // A failed send wasn't accepted, and a sample doesn't show which message was next.
-  for (const changes of [{ outcome: 'fail' as const }, { sampleInterval: 2 }])
-    expect(explain([0, 1], [{ ...partition, to: 5 }], [lost], changes)?.asks).toBeUndefined();
-  // A partition that dropped no messages is not a cause.
-  expect(explain([0, 1], [{ ...partition, to: 5 }])?.asks).toBeUndefined();
 });
 
-it('the cause finder suspects a kill of any node between two sends that received the same offset', () => {
+it('the cause finder draws a kill between two sends with the same offset, but does not blame it', () => {
   const kill: Fault = { kind: 'kill', from: 2, to: 2.5, nodes: ['n2'] };
   expect(explain([0, 0], [kill])).toMatchObject({
     why: [],
-    asks: [
-      'n2 was killed at 2.00 s, between the conflicting operations. Did it lose state on restart?',
-    ],
+    suspectedFaults: [],
     faults: [{ kind: 'kill', nodes: ['n2'] }],
   });
 });
 
-it('addCausesToResults suggests no fault as the cause of a missed own write', () => {
+it('addCausesToResults names no fault as the cause of a missed own write', () => {
   const findings = ['missed own write', 'G1a'].map((type) => ({ type, evidence: [{}] }));
-  const asks = ['Did a partition drop it?'];
-  const results = addCausesToResults({ findings } as never, () => ({ why: [], asks }) as never);
-  expect(results.findings.map(({ evidence }) => evidence)).toEqual([[{}], [{ asks }]]);
+  const why = ['A partition dropped it'];
+  const results = addCausesToResults({ findings } as never, () => ({ why }) as never);
+  expect(results.findings.map(({ evidence }) => evidence)).toEqual([[{}], [{ precededBy: why }]]);
 });
 
 it('no finding gets a cause if nodes did not converge, because the recording ignores components', () => {

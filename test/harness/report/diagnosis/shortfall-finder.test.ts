@@ -87,16 +87,9 @@ it('the shortfall finder reports every kill that lost adds, and the total of tho
   expect(explain([kill, second], [], 0)).toMatchObject({ why });
 });
 
-it('the shortfall finder only suggests a fault that does not account for the exact difference', () => {
-  expect(explain([kill], [], 1)).toMatchObject({
-    why: [],
-    asks: [
-      expect.stringMatching(
-        /total 3\. Could that explain part of the difference of 6 from the sum of the acknowledged adds\?$/,
-      ),
-    ],
-  });
-  expect(explain([partition], [replication], 5)).toMatchObject({ why: [] });
+it('the shortfall finder omits a fault that does not account for the exact difference', () => {
+  expect(explain([kill], [], 1)).toBeUndefined();
+  expect(explain([partition], [replication], 5)).toBeUndefined();
 });
 
 it.each([

@@ -7,7 +7,11 @@ import { SimulatedClock } from '../../../../src/harness/cluster/time/simulated-c
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
 import { explainRun } from '../../../../src/harness/report/explain-run.ts';
 import { RunWriter } from '../../../../src/harness/results/run-writer.ts';
-import { summarizeResults } from '../../../../src/harness/results/summary/run-verdict.ts';
+import { isDiagnosis } from '../../../../src/harness/checkers/finding-types.ts';
+import {
+  formatWithCause,
+  summarizeResults,
+} from '../../../../src/harness/results/summary/run-verdict.ts';
 import { completeOptions } from '../../../../src/harness/runner/test-options.ts';
 import { type TestOutcome, TestRun } from '../../../../src/harness/runner/test-run.ts';
 import type { Body } from '../../../../src/node/wire/message.ts';
@@ -27,7 +31,7 @@ interface RunOptions {
 /**
  * Runs a simulated test of nodes that use `handle`, and returns the line that follows the verdict.
  */
-async function getHeadline(
+async function getExplanation(
   workload: string,
   handle: Handler,
   { hasThreads = true, ...more }: RunOptions = {},
@@ -51,7 +55,12 @@ async function getHeadline(
   new TestRun(options, { clock, host, journals: [store] }, (end) => outcomes.push(end)).start();
   while (outcomes.length === 0) clock.step();
   const { results } = explainRun(await store.close(outcomes[0] as TestOutcome), [], 'maelstrom');
-  return summarizeResults(results, 'maelstrom').text;
+  const { text, finding } = summarizeResults(results, 'maelstrom');
+  expect(isDiagnosis({ type: finding ?? '' })).toBe(false);
+  const [first] = results.findings;
+  return first && isDiagnosis(first)
+    ? formatWithCause(first, first.sentence ?? first.problem)
+    : text;
 }
 
 type HandlerSteps = ReturnType<Handler>;
@@ -315,8 +324,8 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
     { schedule: [{ kind: 'partition', from: 0, to: 8, shape: 'one', cuts: { n0: ['n1'] } }] },
   ],
 ])(
-  'the headline explains the failure of a node that %s (%s)',
+  'the first finding explains the failure of a node that %s (%s)',
   async (_, workload, handle, expected, more = {}) => {
-    expect(await getHeadline(workload, handle, more)).toMatch(expected);
+    expect(await getExplanation(workload, handle, more)).toMatch(expected);
   },
 );
