@@ -48,6 +48,8 @@ export class SetChecker implements Checker {
   readonly #elements = new Map<unknown, Element>();
   readonly #inOrder: Element[] = [];
   readonly #repeated: UnexpectedValues = new Map();
+  /** The value that one read repeated most often. */
+  #mostCopies: { value: unknown; count: number } | undefined;
   readonly #neverAdded: UnexpectedValues = new Map();
   readonly #finalReads = new FinalReadTracker();
   #firstFinalReadIndex = Infinity;
@@ -99,14 +101,8 @@ export class SetChecker implements Checker {
     return {
       findings: [
         this.#reportLost(classes, status),
-        reportUnexpected(
-          new Suspicion('repeated', 'Reads returned values more than once.', true),
-          this.#repeated,
-        ),
-        reportUnexpected(
-          createWrongDataFinding('invented', 'Reads returned values that had not been added.'),
-          this.#neverAdded,
-        ),
+        this.#reportRepeated(),
+        reportInvented(this.#neverAdded),
         reportPartiallyReplicated(partiallyReplicated),
         // If no read succeeded, the stats checker reports that.
         ...(this.#readCount > 0 ? [this.#finalReads.createFailureFinding(nodes)] : []),
@@ -154,6 +150,21 @@ export class SetChecker implements Checker {
       finding.add({ value, process: missingFrom, ...(wasReadAsString && { why }) });
     }
     if (lost.length > 0) finding.sentence = describeMissing(classes, status);
+    return finding;
+  }
+
+  #reportRepeated(): Suspicion {
+    const finding = new Suspicion(
+      'repeated',
+      'Reads contained several copies of these values.',
+      true,
+    );
+    for (const entry of this.#repeated.values()) finding.add(entry);
+    if (!this.#mostCopies) return finding;
+    const { value, count } = this.#mostCopies;
+    const sentence = `One read contained ${count} copies of the value ${stringifyExact(value ?? null)}`;
+    finding.sentence = sentence;
+    finding.evidence[0] = { ...finding.evidence[0], why: [sentence] };
     return finding;
   }
 
@@ -207,6 +218,7 @@ export class SetChecker implements Checker {
   ) {
     const read = ++this.#readCount;
     const neverAdded = new Set<unknown>();
+    const copies = new Map<unknown, number>();
     const ended = toEventPosition(completion as EventPosition);
     let absentCount = this.#inOrder.length;
     for (const value of values) {
@@ -214,6 +226,9 @@ export class SetChecker implements Checker {
       const element = this.#elements.get(key);
       if (element ? element.lastRead === read : neverAdded.has(key)) {
         recordUnexpected(this.#repeated, key, value, process);
+        const count = (copies.get(key) ?? 1) + 1;
+        copies.set(key, count);
+        if (count > (this.#mostCopies?.count ?? 0)) this.#mostCopies = { value, count };
       } else if (element) {
         element.lastRead = read;
         element.known ??= ended;
@@ -273,7 +288,11 @@ function recordUnexpected(
   else if (!existing.process.includes(process)) existing.process.push(process);
 }
 
-function reportUnexpected(finding: Suspicion, unexpectedValues: UnexpectedValues): Suspicion {
+function reportInvented(unexpectedValues: UnexpectedValues): Suspicion {
+  const finding = createWrongDataFinding(
+    'invented',
+    'Reads returned values that had not been added.',
+  );
   for (const entry of unexpectedValues.values()) finding.add(entry);
   if (finding.count > 0) {
     const values = finding.evidence.map(({ value }) => value);

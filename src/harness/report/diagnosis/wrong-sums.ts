@@ -48,7 +48,13 @@ export function diagnoseWrongSum(
   if (skippedKeys && skippedKeys.length > 0)
     return [createSkippedKeysFinding(read, readKeys, skippedKeys)];
   const areShared = readKeys.length > 1 && readKeys.some(({ writers }) => writers.size > 1);
-  return areShared ? [] : readKeys.flatMap((key) => key.findWrongAdds(adds));
+  const findings = areShared ? [] : readKeys.flatMap((key) => key.findWrongAdds(adds));
+  const mustGrow = storedSum < validRange[0] && adds.every(({ body }) => Number(body.delta) > 0);
+  if (!mustGrow || findings.some(({ count }) => count > 0)) return findings;
+  const lowered = createMisuseFinding('lowered count');
+  for (const why of readKeys.flatMap((key) => key.describeDecreases()))
+    addExplanation(lowered, why);
+  return [lowered];
 }
 
 /** A numeric key in a service, with all calls for that key up to the reply to the final read. */
@@ -79,6 +85,16 @@ class CounterKey {
         node === read.node && request.type === 'read' && pendingRequests.includes(read),
     );
     return call && Number(call.reply.value ?? 0);
+  }
+
+  describeDecreases(): string[] {
+    const writes = this.#calls.filter((call) => getWrittenValue(call));
+    return writes.slice(1).flatMap((call, index) => {
+      const [before, after] = [getWrittenNumber(writes[index]), getWrittenNumber(call)];
+      return after < before
+        ? `${call.node} lowered ${this.name} to ${after} with a ${call.request.type}, after ${writes[index]!.node} had stored ${before}.`
+        : [];
+    });
   }
 
   /**

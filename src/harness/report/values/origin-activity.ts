@@ -33,8 +33,8 @@ export interface OriginActivity {
   types: Set<string>;
   counts: Map<EndpointId, number>;
   requests: Set<string>;
-  /** The last of them, the message that preceded it, and the next one that refers to the value. */
-  last?: { at: Nanoseconds; before: Delivery; after?: Delivery };
+  /** The last of them, and the next message that refers to the value. */
+  last?: { at: Nanoseconds; after?: Delivery };
 }
 
 const getRequestKey = (peer: EndpointId, msgId: unknown) => `${peer} ${String(jsonKey(msgId))}`;
@@ -51,7 +51,6 @@ export function recordOriginActivity(
   });
   const byNode = groupBy(activities, ({ node }) => node);
   const inbound = new Map<number, Inbound>();
-  const lastDeliveries = new Map<EndpointId, Delivery>();
 
   const recordSend = (line: SendLine) => {
     const { id, src, dest, body, time } = line;
@@ -69,12 +68,11 @@ export function recordOriginActivity(
       activity.types.add(type);
       activity.counts.set(dest, (activity.counts.get(dest) ?? 0) + 1);
       if (hasMsgId(body)) activity.requests.add(getRequestKey(dest, body.msg_id));
-      activity.last = { at: time, before: lastDeliveries.get(src)! };
+      activity.last = { at: time };
     }
   };
   const recordDelivery = (delivery: Delivery) => {
     const { src, dest, listed, repliesTo = '', at } = delivery;
-    lastDeliveries.set(dest, delivery);
     for (const activity of byNode.get(dest)!) {
       const isListed = listed.includes(activity.key);
       if (isListed && isClient(src)) activity.addedAt ??= at;
@@ -90,7 +88,7 @@ export function recordOriginActivity(
 }
 
 /**
- * States where an origin sent its value, and the messages that it received around its last send.
+ * States where an origin sent its value, when it last did, and the next message about the value.
  *
  * @param isTraced Whether the proven fields are known to be the only way for values to travel.
  * @param isOnlyHolder Whether no other node is known to have had the value.
@@ -111,10 +109,10 @@ export function describeOriginActivity(
   const typeList = formatShortList([...types].map((type) => JSON.stringify(type)));
   const formatDelivery = ({ type, src, at }: Delivery) =>
     `${JSON.stringify(type)} from ${isClient(src) ? 'a client' : src} at ${formatTime(at)}`;
-  const { at, before, after } = last;
+  const { at, after } = last;
   const sentences = [
     `${added}, and sent it in ${typeList} messages: ${receivers.join('; ')}`,
-    `It sent the last of them at ${formatTime(at)}, when the last message that it had received was ${formatDelivery(before)}`,
+    `It never sent the value again after ${formatTime(at)}`,
   ];
   if (after) {
     const relation = after.listed.includes(key) ? 'listed the value' : 'replied to one of them';

@@ -188,9 +188,9 @@ export class RunMonitor {
     const late: CheckerSummaryLine[] =
       this.#lateReply === undefined ? [] : [['late reply', this.#lateReply]];
     const hasUnlistedLoop =
-      this.#loops.isConfirmed && !findings.some((finding) => hasType(finding, 'loop'));
-    const [loop] = hasUnlistedLoop ? (this.#loops.conclude().evidence[0]?.why ?? []) : [];
-    const loops: CheckerSummaryLine[] = loop === undefined ? [] : [['loop', loop]];
+      this.#loops.isNotable && !findings.some((finding) => hasType(finding, 'loop'));
+    const why = hasUnlistedLoop ? this.#loops.conclude().evidence[0]?.why : undefined;
+    const loops: CheckerSummaryLine[] = why ? [['loop', why.join('\n')]] : [];
     return [...late, ...loops, ...this.#getOverloadWarnings(network)];
   }
 

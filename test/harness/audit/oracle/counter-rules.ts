@@ -117,6 +117,19 @@ export const COUNTER_RULES: Rule[] = [
       stale !== current &&
       getWrites(facts).at(-1)?.body.value === Number(current),
   ),
+  rule(
+    'Nodes overwrote a stored count with a lower one, although every add is positive',
+    ({ facts }) => facts.adds.every(({ input }) => input >= 0),
+  ),
+  rule(
+    'NODE lowered key "sum" in \\S+ to NUMBER with a write, after NODE had stored NUMBER',
+    ({ facts }, ...claim) =>
+      Number(claim[1]) < Number(claim[3]) &&
+      getWrites(facts).some(({ src, body }, index, writes) => {
+        const earlier = writes[index - 1];
+        return String([src, body.value, earlier?.src, earlier?.body.value]) === String(claim);
+      }),
+  ),
   rule('Clients never changed the counter, so there was no sum to check', ({ facts }) =>
     facts.adds.every(({ input }) => input === 0),
   ),

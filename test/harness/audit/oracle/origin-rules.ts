@@ -43,7 +43,7 @@ export const ORIGIN_RULES: Rule[] = [
     return value !== undefined && getSends(context.facts, value, node).length === 0;
   }),
   rule(
-    `${ADDED}, and sent it in ("[^:]+) messages: ([^.]+)\\. It sent the last of them at TIME, when the last message that it had received was ${DELIVERY}(?:\\. After that, ${DELIVERY} listed the value)?`,
+    `${ADDED}, and sent it in ("[^:]+) messages: ([^.]+)\\. It never sent the value again after TIME(?:\\. After that, ${DELIVERY} listed the value)?`,
     (context, node, time, types, list, lastTime, ...parts) => {
       const { facts } = context;
       const value = findValue(context, node, time);
@@ -55,14 +55,12 @@ export const ORIGIN_RULES: Rule[] = [
       });
       const last = sends.at(-1)!;
       const deliveries = getDeliveries(facts, node);
-      const before = deliveries.findLast(({ index }) => index < last.sendIndex);
       const isMention = ({ index, body: { values, acked, have } }: any) =>
         index > last.sendIndex && [values, acked, have].flat().includes(value);
       return (
         String(claimed.toSorted()) === String(sends.map(({ dest }) => dest).toSorted()) &&
         isAbout(lastTime, last.sentAt) &&
-        isDelivery(before, parts) &&
-        (!parts[3] || deliveries.filter(isMention).some((item) => isDelivery(item, parts.slice(3))))
+        (!parts[0] || deliveries.filter(isMention).some((item) => isDelivery(item, parts)))
       );
     },
   ),

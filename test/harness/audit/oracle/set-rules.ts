@@ -86,7 +86,7 @@ const FINDINGS: [string, string, (facts: Facts) => unknown[], typeof getLackingN
   ],
   [
     'repeated',
-    'Reads returned values more than once',
+    'Reads contained several copies of these values',
     ({ reads }) =>
       distinct(
         reads.flatMap(({ result }) =>
@@ -112,6 +112,12 @@ export const SET_RULES: Rule[] = [
       text.includes(' at ')
         ? listsValues(text, list(facts), (value) => getNodes(facts, value))
         : isSampleOf(text.slice(2), list(facts)),
+    ),
+  ),
+  rule('One read contained NUMBER copies of the value (\\S+?)', ({ facts }, count, text) =>
+    facts.reads.some(
+      ({ result }) =>
+        result.filter((item: unknown) => item === JSON.parse(text)).length === Number(count),
     ),
   ),
   // The row omits the part that the headline states.

@@ -31,7 +31,7 @@ describe('getRunVerdict', () => {
     expect(getRunVerdict(repeated, 'maelstrom')).toEqual({ 'valid?': true, reason: null });
     expect(getRunVerdict(repeated, 'strict')).toEqual({
       'valid?': false,
-      reason: 'Reads returned values more than once: 2',
+      reason: 'One read contained 2 copies of the value 2',
     });
   });
 
@@ -137,7 +137,8 @@ describe('the summary rows for findings', () => {
     expect(formatSummaryRows(rows)).toBe(
       [
         '      lost  Values that were acknowledged or read earlier are missing from the last read at n0: 2',
-        '  repeated  Reads returned values more than once at n0: 1. This alone does not fail the test.',
+        '  repeated  Reads contained several copies of these values at n0: 1. This alone does not fail the test.',
+        '            One read contained 2 copies of the value 1',
       ].join('\n'),
     );
   });
@@ -147,7 +148,7 @@ describe('the summary rows for findings', () => {
     expect(formatSummaryRows(buildShortFindingRows(results, 'maelstrom'))).toBe(
       [
         '      lost  Values that were acknowledged or read earlier are missing from the last read at client 0: 2',
-        '  repeated  Reads returned values more than once: 1. This alone does not fail the test.',
+        '  repeated  One read contained 2 copies of the value 1. This alone does not fail the test.',
       ].join('\n'),
     );
     // In strict mode, a finding that Maelstrom accepts can decide the verdict.

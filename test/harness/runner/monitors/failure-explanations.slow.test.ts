@@ -58,7 +58,7 @@ const replicationCases: [says: string, wrong: Case, right: Case][] = [
   ],
   ['Unknown message type "gossip"', [{ ignoresOthers: true }], [{}]],
   ['The nodes sent no messages to each other', [{ isQuiet: true }], [{ ignoresOthers: true }]],
-  ['Reads returned values more than once', [{ keepsAgain: true }], [{}]],
+  ['Reads contained several copies', [{ keepsAgain: true }], [{}]],
   // A duplicated value must not be reported as lost.
   ['was lost in a crash', [{}, kills(['n0', 2], ['n1', 2])], [{ keepsAgain: true }]],
   [
