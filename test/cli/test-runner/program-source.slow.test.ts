@@ -28,6 +28,11 @@ it.each([
     ['cmd/a/node', 'cmd/go.mod', 'cmd/a/main.go'],
     /older than .*\(cd .*cmd\/a && go build -o node\)$/,
   ],
+  [
+    ['m/bin/echo', 'm/go.mod', 'm/cmd/kafka/main.go', 'm/cmd/echo/main.go'],
+    /\(cd .*m\/cmd\/echo && go build -o \.\.\/\.\.\/bin\/echo\)$/,
+  ],
+  [['other/bin/node', 'other/go.mod', 'other/cmd/echo/main.go'], /^nothing$/],
   [['rust/target/release/node', 'rust/Cargo.toml', 'rust/src/main.rs'], /cargo build --release --/],
   [['c/node', 'c/Makefile', 'c/node.c'], /older than .*node\.c\. .*: make -C .*\/c$/],
   [['new/node', 'new/main.go'], /^nothing$/], // Without go.mod, the build command is unknown.

@@ -261,3 +261,14 @@ it.each([
   writeFileSync(join(runFolder, 'run.json'), JSON.stringify({ ...run, end }));
   expect(checkHistory(file, custom, {})['valid?']).toBe(valid);
 });
+
+it.each(['\r', '\r\n'])('a history can end its lines with %j, which errors count', (end) => {
+  const events = buildSequentialHistory([7, 7].map((id) => ['generate', null, 'ok', id]));
+  const file = join(mkdtempSync(join(folder, 'ends-')), 'events.ndjson');
+  const check = (...more: string[]) => {
+    writeFileSync(file, [...events.map((event) => JSON.stringify(event)), ...more].join(end));
+    return checkHistory(file, findWorkload('unique-ids'), {})['valid?'];
+  };
+  expect(check()).toBe(false);
+  expect(() => check('{')).toThrow('line 5');
+});

@@ -25,6 +25,9 @@ const envelopeValidator = Schema.Compile(
   ),
 );
 
+const SRC_ADVICE =
+  'Set src to the node_id from the init message. A node must not send messages before it gets init.';
+
 /**
  * Creates a validator for messages that nodes send, with the same rules as Maelstrom. `src` may be
  * any endpoint, because a node may forward a request on behalf of a client.
@@ -37,18 +40,19 @@ export function createNodeMessageValidator(isEndpoint: (id: EndpointId) => boole
     const reject = (description: string, advice: string) =>
       createNodeViolation('not heard', node, description, quoteStdoutLine(line), advice);
     if (!envelopeValidator.Check(candidate)) {
+      const { src, dest } = Object(candidate);
+      const lacksId = (src ?? null) === null && typeof dest === 'string';
       return reject(
         `sent a malformed message: ${describeSchemaViolation(envelopeValidator, candidate)}`,
-        'Expected {"src": string, "dest": string, "body": {…}}. Put all other fields in the body.',
+        lacksId
+          ? SRC_ADVICE
+          : 'Expected {"src": string, "dest": string, "body": {…}}. Put all other fields in the body.',
       );
     }
     const message = candidate as Message;
     const { src, dest, body } = message;
     if (!isEndpoint(src)) {
-      return reject(
-        `sent a message with unknown src ${quote(src)}`,
-        'Set src to the node_id from the init message.',
-      );
+      return reject(`sent a message with unknown src ${quote(src)}`, SRC_ADVICE);
     }
     if (!isEndpoint(dest)) return createDestViolation(node, dest, line);
     return body ? message : { src, dest, body: {} as Message['body'] };

@@ -124,9 +124,9 @@ export class ErrorCounter implements Journal {
     if (name && normalErrors.includes(name) && !isReplyToError) return;
     const error = code === undefined ? 'an error without a code' : `error ${quote(code)}`;
     const named = name ? `${error} (${name})` : error;
-    // Only a matching request shows that something failed.
+    // Only a matching request shows that something failed. A client's operation can be indeterminate.
     const outcome = request
-      ? `${describeRoute(dest, src)} failed with ${named}`
+      ? `${describeRoute(dest, src)} ${isClient(dest) ? 'got' : 'failed with'} ${named}`
       : isReplyToError
         ? `${describeRoute(src, dest)} replied to an error with ${named}`
         : `${describeRoute(src, dest)} reported ${named}${isReply(body) ? '' : ' without in_reply_to'}`;

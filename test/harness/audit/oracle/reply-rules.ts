@@ -94,7 +94,7 @@ export const REPLY_RULES: Rule[] = [
     },
   ),
   rule(
-    'NUMBER (\\w+) requests? from clients failed with error NUMBER \\(\\S+\\): TEXT',
+    'NUMBER (\\w+) requests? from clients got error NUMBER \\(\\S+\\): TEXT',
     ({ facts }, times, type, code, text) => {
       const failed = facts.messages.filter((message) => {
         const isRequest = isClient(message.src) && message.body.type === type;

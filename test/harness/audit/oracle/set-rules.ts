@@ -44,11 +44,10 @@ function isSampleOf(text: string, actual: unknown[], count = actual.length): boo
   return isCounted && sample.values.every((value) => actual.includes(value));
 }
 
-/** Checks the details of a finding: ` at n0: 1, 2 and 3 more` or `: 1 at n0; 2 at n1 and 3 more`. */
+/** Checks the details of a finding: ` at n0: 1, 2 and 3 more` or `: 1 at n0; 2 at n1; and 3 more values`. */
 function listsValues(text: string, actual: unknown[], getNodes: (value: unknown) => string[]) {
-  const [, shared, details, more = 0] = /^(?: ?at ([^:]+))?(?:: )?(.*?)(?: and (\d+) more)?$/.exec(
-    text,
-  )!;
+  const [, shared, details, more = 0] =
+    /^(?: ?at ([^:]+))?(?:: )?(.*?)(?:;? and (\d+) more(?: values?)?)?$/.exec(text)!;
   const listed = details!.split('; ').flatMap((group) => {
     const [values, nodes = shared] = group.split(' at ');
     return toSample(values!).values.map((value) => ({ value, nodes: toNodes(nodes) }));

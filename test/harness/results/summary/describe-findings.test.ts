@@ -64,7 +64,7 @@ describe('the rows of missing values', () => {
 
   it('give the location of a sample for the sample only', () => {
     expect(getRows(createLost(9, (value) => ({ node: value < 8 ? 'n1' : 'n2' })))).toEqual([
-      'Values are missing: 0, 1, 2, 3, 4, 5, 6, 7 at n1 and 1 more',
+      'Values are missing: 0, 1, 2, 3, 4, 5, 6, 7 at n1; and 1 more value',
     ]);
   });
 
@@ -166,7 +166,7 @@ describe('the summary rows for findings', () => {
     missing.add({ value: 1, process: 4 });
     expect(getRowText()).toBe('Values are missing: 1 at n2, n4, n10; 2, 3 at n2, n10; 4 at n0');
     for (let value = 5; value < 30; value++) missing.add({ value, process: 0 });
-    expect(getRowText()).toMatch(/; 4, 5, 6, 7, 8 at n0 and 21 more$/);
+    expect(getRowText()).toMatch(/; 4, 5, 6, 7, 8 at n0; and 21 more values$/);
   });
 
   it('mark a finding that fails in Maelstrom but not in strict mode', () => {

@@ -44,7 +44,7 @@ describe('ErrorCounter', () => {
       ];
       const rows = count(generate(() => fc.shuffledSubarray(calls, { minLength: calls.length })));
       expect(rows.errors?.slice(0, -1).split('\n')).toEqual([
-        `${a} add requests from clients failed with error 11 (temporarily-unavailable): busy`,
+        `${a} add requests from clients got error 11 (temporarily-unavailable): busy`,
         `${b} push requests between nodes failed with error 1000: no `,
       ]);
       expect(rows.unanswered).toBe(
@@ -156,6 +156,6 @@ describe('ErrorCounter', () => {
       seed: 1,
     });
     const { length } = history.filter(({ type }) => type === 'fail');
-    expect(summary).toContain(`errors  ${length} generate requests from clients failed`);
+    expect(summary).toContain(`errors  ${length} generate requests from clients got error`);
   });
 });
