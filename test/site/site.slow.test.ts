@@ -120,7 +120,8 @@ describeWithBrowser('documentation site', () => {
       /^4 values were lost: 195, .* Value 195 never reached n1.*: only n0 had the value, and it was killed at/,
     );
     await page.locator('header').getByRole('link', { name: 'Step through it' }).click();
-    await page.getByRole('button', { name: /^n0/ }).waitFor();
+    page.setDefaultTimeout(120_000); // The page replays up to 9,000 steps to open at the failure.
+    await page.locator('.node[role=button]', { hasText: /^n0/ }).waitFor();
     await page.getByRole('link', { name: 'maelstate' }).click();
     await page.getByRole('heading', { name: 'Break a cluster' }).waitFor();
     await page.close();
