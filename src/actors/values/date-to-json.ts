@@ -7,7 +7,10 @@ const digit = (number: number, place: number) => ZERO + (((number / place) | 0) 
 const { toJSON, toISOString } = Date.prototype;
 const areNative = [toJSON, toISOString].every((method) => String(method).includes('[native code]'));
 
-/** Returns the same result as `Date.prototype.toJSON`, which is several times slower in V8. */
+/**
+ * Returns the same result as `Date.prototype.toJSON`. With that method, the row `100 KB dates assign` of the
+ * `contexts` benchmark takes 17% more CPU time.
+ */
 export function dateToJson(date: Date): string | null {
   const isOrdinary =
     areNative &&

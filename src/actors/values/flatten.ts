@@ -15,8 +15,9 @@ const NEGATIVE_ZERO = -6;
 const UNSUPPORTED = Symbol('unsupported');
 
 /**
- * Returns the text that `devalue` writes for an object, but validates and serializes in one walk,
- * which is several times faster. Returns `undefined` for anything but the most common data.
+ * Returns the text that `devalue` writes for an object, but validates and serializes in one walk.
+ * Returns `undefined` for anything but the most common data. Without this, the row `100 KB map assign`
+ * of the `contexts` benchmark takes about 7% more CPU time and 20% more memory.
  */
 export function flattenCommonData(value: unknown, reducers: Reducers): string | undefined {
   const parts: unknown[] = [];
