@@ -179,7 +179,7 @@ describe('maelstate challenge', () => {
     const first = await run(
       `challenge 3d --bin ${broadcastBin} --simulate --seed 1 --time-limit 1 --node-count 3 --latency 900`,
     );
-    const reason = /Challenge 3d failed: \w+ latency: \d+ ms \(missed the target/;
+    const reason = /Challenge 3d failed: \w+ latency: \d+ ms, which is \w+ the limit/;
     expect(first.stdout).toMatch(new RegExp(`^INVALID .*\n${reason.source}`, 'm'));
     expect((await run('store')).stdout).toMatch(
       new RegExp(`invalid.*${reason.source.slice(0, 19)}`),

@@ -153,8 +153,8 @@ describe('assessChallenge', () => {
       passed: false,
       reached: ['median latency: 350 ms (target: below 400 ms)'],
       missed: [
-        'messages per operation: 34.22 (missed the target: below 30)',
-        'maximum latency: 600 ms (missed the target: below 600 ms)',
+        'messages per operation: 34.22, which is over the limit (target: below 30)',
+        'maximum latency: 600 ms, which is at the limit (target: below 600 ms)',
       ],
     });
   });

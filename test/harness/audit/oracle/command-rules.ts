@@ -95,7 +95,7 @@ const UNIT = '(?: ms)?';
 /** The lines that `challenge` prints after a test. */
 export const CHALLENGE_RULES: Rule[] = [
   rule(
-    `(median latency|maximum latency|messages per operation): NUMBER${UNIT} \\((missed the )?target: below NUMBER${UNIT}\\)`,
+    `(median latency|maximum latency|messages per operation): NUMBER${UNIT}(?:, which is (over|at) the limit)? \\(target: below NUMBER${UNIT}\\)`,
     ({ facts }, metric, value, missed, limit) => {
       const isCompared = missed ? Number(value) >= Number(limit) : Number(value) <= Number(limit);
       if (metric.startsWith('messages')) return isCompared && isAbout(value, getMessageRate(facts));
