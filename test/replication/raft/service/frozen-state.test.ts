@@ -257,11 +257,13 @@ it('a snapshot omits later changes to an instance that `save` exposes, and to an
   }
 });
 
-it('a snapshot before engine version 4 describes a Set in a dictionary as 27832e39 reads it', () => {
+it('a snapshot before engine version 4 describes a dictionary and the Set in it', () => {
   const { service } = defineStore(null, (next) => next);
   const state = [build(['dictionary', ['set', ['null']]])];
   const applied = { ...createInitialApplied(service), versions: { engine: 3, service: 1 }, state };
-  expect(serializeApplied(applied, service).types).toEqual({ 0: { a: ['Set', {}, '[null]'] } });
+  expect(serializeApplied(applied, service).types).toEqual({
+    0: ['dictionary', { a: ['Set', {}, '[null]'] }],
+  });
 });
 
 it.each<[string, (state: any) => unknown, string]>([
