@@ -81,7 +81,7 @@ function copyObject(object: object, depth: number, body?: object): object {
   return copied;
 }
 
-export function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
+export function hasToJson(value: unknown): value is { toJSON(key?: string): unknown } {
   return typeof (value as { toJSON?: unknown } | null | undefined)?.toJSON === 'function';
 }
 

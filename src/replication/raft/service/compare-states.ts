@@ -1,8 +1,7 @@
-import { copyJson } from '../../../node/wire/json/copy-json.ts';
+import { copyJson, hasToJson } from '../../../node/wire/json/copy-json.ts';
 import { getValueKind } from '../../collections/value-kind.ts';
 import type { ReplicatedService } from '../service.ts';
 import { type Applied, deserializeApplied, serializeApplied } from '../state/applied.ts';
-import { hasToJson } from './value-types.ts';
 
 /** Returns whether two states have the same data. Only `save` can see the data of a class instance. */
 export function isSameState(service: ReplicatedService, a: unknown, b: unknown): boolean {
