@@ -1,4 +1,4 @@
-import { errorCodes } from '../../node/wire/error-codes.ts';
+import { errorBody, errorCodes } from '../../node/wire/error-codes.ts';
 import type { Body } from '../../node/wire/message.ts';
 import { Mailbox } from './mailbox.ts';
 import type { Tables } from './tables/schema.ts';
@@ -65,12 +65,6 @@ interface RemoteOwner {
   isSilent?: boolean;
   problem?: string | undefined;
 }
-
-export const errorBody = (reason: keyof typeof errorCodes, text: string): Body => ({
-  type: 'error',
-  code: errorCodes[reason],
-  text,
-});
 
 /**
  * Requests and heartbeats between the processes that serve one machine. A request that gets no

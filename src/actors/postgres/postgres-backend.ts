@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { errorBody } from '../../node/wire/error-codes.ts';
 import type { ActorsDefinition } from '../../service/common/service-definition.ts';
 import type { Log } from '../../node/api/log.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
@@ -15,7 +16,6 @@ import { restoreToPostgres } from './backup/restore.ts';
 import { DatabaseError } from './connection/database-error.ts';
 import { startLeaseThread } from './lease-thread.ts';
 import type { PostgresSettings } from './options.ts';
-import { errorBody } from './peers.ts';
 import { PostgresNode } from './postgres-node.ts';
 import { registerDefinition, type DefinitionRegistry } from './shards/definitions.ts';
 import { enableShards } from './shards/enable-shards.ts';

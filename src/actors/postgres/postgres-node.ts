@@ -2,13 +2,13 @@ import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promi
 import type { Metric } from '../../node/api/metric.ts';
 import { unwrapReply } from '../../node/api/rpc/unwrap-reply.ts';
 import type { ServiceStatus } from '../../node/api/service-status.ts';
-import { errorCodes } from '../../node/wire/error-codes.ts';
+import { errorBody, errorCodes } from '../../node/wire/error-codes.ts';
 import type { Body } from '../../node/wire/message.ts';
 import type { ActorProgram } from '../backend/actor-storage.ts';
 import { LEASE_POLL_MS, LeasePoller, type LeasePollerOptions } from './lease-poller.ts';
 import { describeShards, getShardMetrics } from './node-status.ts';
 import { SharedScans } from './owner/background/shared-scans.ts';
-import { errorBody, type PeerRequest, Peers } from './peers.ts';
+import { type PeerRequest, Peers } from './peers.ts';
 import { Shard, type ShardOptions } from './shard.ts';
 import { listShards } from './tables/layout.ts';
 import { endMembership } from './shards/membership.ts';

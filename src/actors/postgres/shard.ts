@@ -1,3 +1,4 @@
+import { errorBody } from '../../node/wire/error-codes.ts';
 import type { Metric } from '../../node/api/metric.ts';
 import type { Body } from '../../node/wire/message.ts';
 import type { ActorRequestHandler, ShardContext } from '../backend/actor-request-handler.ts';
@@ -6,7 +7,7 @@ import type { ChangeFeed } from '../queries/change-feed.ts';
 import { DatabaseError } from './connection/database-error.ts';
 import { saveWatchedChanges, takeWatchedChanges } from './feed-handover.ts';
 import { Owner, type OwnerOptions } from './owner/owner.ts';
-import { errorBody, PEER, type Peers } from './peers.ts';
+import { PEER, type Peers } from './peers.ts';
 import { checkShardCount, getShardPosition } from './tables/layout.ts';
 import { Lease, type LeaseState, type Takeover } from './tables/lease.ts';
 

@@ -38,3 +38,6 @@ export interface ErrorBody {
   code: number;
   text: string;
 }
+
+export const errorBody = (name: ErrorName, text: string) =>
+  ({ type: 'error', code: errorCodes[name], text }) as const;

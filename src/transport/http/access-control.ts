@@ -4,14 +4,10 @@ import { bearerAuth } from 'hono/bearer-auth';
 import { except, some } from 'hono/combine';
 import { cors } from 'hono/cors';
 import { timingSafeEqual } from 'hono/utils/buffer';
-import { errorCodes } from '../../node/wire/error-codes.ts';
+import { errorBody } from '../../node/wire/error-codes.ts';
 import { SHARDS_HEADER } from './shards-header.ts';
 
-const createErrorBody = (text: string) => ({
-  type: 'error',
-  code: errorCodes['malformed-request'],
-  text,
-});
+const createErrorBody = (text: string) => errorBody('malformed-request', text);
 
 /**
  * Wraps a handler with token authentication and CORS. Programs send the token as a bearer token,

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { errorBody } from '../../../src/actors/postgres/peers.ts';
+import { errorBody } from '../../../src/node/wire/error-codes.ts';
 import { ShardRouter } from '../../../src/actors/postgres/shards/shard-router.ts';
 
 const unavailable = errorBody('temporarily-unavailable', 'No owner');
