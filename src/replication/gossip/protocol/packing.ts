@@ -167,7 +167,7 @@ function packVersion(packed: PackedBody, version: VersionVector, table: OriginTa
   return known.counts;
 }
 
-/** A new hub sends the same version vector to all of its followers. */
+/** The links of a hub share both its version vector and its table. */
 const packedVersions = new WeakMap<
   VersionVector,
   { table: OriginTable; counts: number[]; text: string; has: VersionVector }

@@ -93,3 +93,9 @@ it("a counter's log keeps an entry that isn't a number, but leaves it out of the
   const log = CounterLog.empty.merge(ranges);
   expect([log.total, log.since({})]).toEqual([2, ranges]);
 });
+
+it("modifying the result of a log's version() doesn't change the log", () => {
+  const log = EntryLog.of(ValueSet.empty).merge([{ origin: 'n0:1', upTo: 1, values: [7] }]);
+  Object.assign(log.version(), { 'n0:1': 5 });
+  expect(log.version()).toEqual({ 'n0:1': 1 });
+});
