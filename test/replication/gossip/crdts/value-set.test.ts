@@ -5,7 +5,7 @@ import type { Json } from '../../../../src/node/wire/message.ts';
 
 const value = fc.oneof(
   fc.nat(5),
-  fc.constantFrom<Json>(-1, 0.5, 1003, 1010, 2 ** 32 + 1, '1', true, null, [1], { a: 1, b: 2 }),
+  fc.constantFrom<Json>(-1, 0.5, 19, 26, 2 ** 32 + 1, '1', true, null, [1], { a: 1, b: 2 }),
 );
 
 it('ValueSet stores each value once in insertion order and leaves earlier versions unchanged', () => {
