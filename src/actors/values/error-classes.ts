@@ -109,6 +109,10 @@ export function findErrorPrototype(id: ErrorClassId, mayScan = true): object {
 export const hasLineage = (prototype: object, { lineage }: ErrorClassId): boolean =>
   removeSuffixes(identify(prototype).lineage) === removeSuffixes(lineage);
 
+/** Returns whether every process of a service knows a class, and not only one that has seen it. */
+export const isDeclared = (id: ErrorClassId): boolean =>
+  isBuiltIn(id.lineage.split(SEPARATOR)) || listExported(id).length > 0;
+
 export const getClassName = ({ lineage }: ErrorClassId): string =>
   removeSuffixes(lineage.split(SEPARATOR, 1)[0] ?? '');
 

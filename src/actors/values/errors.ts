@@ -5,6 +5,7 @@ import {
   getClassName,
   getKnownErrorPrototype,
   hasLineage,
+  isDeclared,
   isPrivateNodeError,
   registerErrorPrototype,
 } from './error-classes.ts';
@@ -148,6 +149,7 @@ function setNearestClass(
   const isTooDeep = id.lineage.split('<', MAX_LINEAGE_CLASSES + 1).length > MAX_LINEAGE_CLASSES;
   const prototype = isTooDeep ? Error.prototype : findErrorPrototype(id, !onUnknownClass);
   Reflect.setPrototypeOf(error, prototype);
+  if (onUnknownClass && !isDeclared(id)) onUnknownClass(getClassName(id));
   if (hasLineage(prototype, id)) {
     // The sender's copy of the class can have other source code, for which a restart would scan the heap.
     if (onUnknownClass) storedClasses.delete(error);

@@ -61,6 +61,15 @@ test.each([
   },
 );
 
+test('a process rejects an unexported error class even if it has seen it, as its peers do', async () => {
+  const { serve } = await import('maelstate/service');
+  class LocalError extends Error {}
+  const boxes = await serve(createMachine({ id: 'box', on: { put: { actions: assign({}) } } }));
+  const sent = boxes.send('1', { type: 'put', error: new LocalError() } as never);
+  await expect(sent).rejects.toMatchObject({ code: 12 });
+  await boxes.close();
+});
+
 test("validation accepts another actor's event with an error of an unknown class", async () => {
   jest.resetModules();
   const { checkPackedValues } = await import('../../../src/actors/requests/validate-request.ts');

@@ -1,10 +1,10 @@
 import { assign, fromPromise, setup } from 'xstate';
 import { findDifference } from './find-difference.ts';
 
-class HttpError extends Error {
+export class HttpError extends Error {
   status = 502;
 }
-class ThrottledError extends HttpError {
+export class ThrottledError extends HttpError {
   override name = 'Throttled';
 }
 class Row {
