@@ -73,8 +73,10 @@ export class Configuration {
    */
   selectEventless(event: AnyEventObject, snapshot: Snapshot): TransitionSelection {
     let selection = this.#emptySelection;
-    for (const candidates of this.#eventless) {
-      for (const candidate of candidates) {
+    for (let state = 0; state < this.#eventless.length; state++) {
+      const candidates = this.#eventless[state]!;
+      for (let index = 0; index < candidates.length; index++) {
+        const candidate = candidates[index]!;
         const { guard } = candidate;
         if (guard !== undefined && !evaluateGuard(guard, event, snapshot)) continue;
         if (!selection.transitions.includes(candidate)) selection = selection.append(candidate);
@@ -144,9 +146,11 @@ function selectTransitions(
   snapshot: Snapshot,
 ): TransitionSelection {
   let selection = before;
-  for (const tree of children) selection = selectTransitions(tree, selection, event, snapshot);
+  for (let index = 0; index < children.length; index++)
+    selection = selectTransitions(children[index]!, selection, event, snapshot);
   if (selection !== before) return selection;
-  for (const candidate of candidates) {
+  for (let index = 0; index < candidates.length; index++) {
+    const candidate = candidates[index]!;
     if (isTransitionEnabled(candidate, event, snapshot)) return selection.append(candidate);
   }
   return selection;

@@ -29,12 +29,16 @@ export class ContextMerger {
     }
     if (hasKeys(update, shape.keys)) return shape.copy(update);
     const merged = shape.copy(context);
-    for (const key of Object.keys(update)) merged[key] = (update as typeof merged)[key];
+    const keys = Object.keys(update);
+    for (let index = 0; index < keys.length; index++)
+      merged[keys[index]!] = (update as typeof merged)[keys[index]!];
     return merged;
   }
 
   #getShape(context: object): ContextShape | undefined {
-    for (const shape of this.#shapes) if (hasKeys(context, shape.keys)) return shape;
+    const shapes = this.#shapes;
+    for (let index = 0; index < shapes.length; index++)
+      if (hasKeys(context, shapes[index]!.keys)) return shapes[index];
     if (this.#shapes.length >= MAX_SHAPES) return undefined;
     const shape = createShape(Object.keys(context));
     if (!shape || !hasKeys(context, shape.keys)) return undefined;

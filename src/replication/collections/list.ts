@@ -46,7 +46,7 @@ export class List<T> {
     // and it would keep the first list derived from it from being garbage collected.
     const isNewest = this.length > 0 && this.#storage.items.length === this.length;
     const storage = isNewest ? this.#storage : { items: this.toJSON(), text: '', encoded: 0 };
-    for (const item of items) storage.items.push(item);
+    for (let index = 0; index < items.length; index++) storage.items.push(items[index]!);
     return new List(storage, storage.items.length);
   }
 

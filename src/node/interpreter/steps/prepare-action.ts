@@ -188,6 +188,7 @@ class EnqueueStep implements PreparedAction {
 
   run(stepContext: StepContext): void {
     const params = resolveParams(this.#paramsSource, stepContext);
-    for (const step of stepContext.collect(this.#collect, params)) step.run(stepContext);
+    const steps = stepContext.collect(this.#collect, params);
+    for (let index = 0; index < steps.length; index++) steps[index]!.run(stepContext);
   }
 }
