@@ -50,8 +50,8 @@ export const mutations: readonly Mutation[] = [
   {
     feature: 'transition selection in every region',
     file: 'configuration.ts',
-    find: 'for (const tree of children) selection = selectTransitions(tree, selection, event, snapshot);',
-    put: 'for (const tree of children.slice(0, 1)) selection = selectTransitions(tree, selection, event, snapshot);',
+    find: 'index < children.length;',
+    put: 'index < Math.min(1, children.length);',
   },
   {
     feature: 'eventless transitions',
