@@ -17,26 +17,8 @@ function getPropagation(facts: Facts, add: Operation) {
   return { least: least!, most: most! };
 }
 
-const DURATION = '(at most |up to |less than )?NUMBER (s|ms|µs)';
-
-/** Returns whether a duration can be a quantile of the times of the values that reached all nodes. */
-function isQuantile(times: { least: number; most: number }[], share: number, claim: string[]) {
-  const [bound, number, unit] = claim;
-  const seconds = Number(number) * { s: 1, ms: 1e-3, µs: 1e-6 }[unit!]!;
-  const pick = (list: number[]) =>
-    list.toSorted((a, b) => a - b)[Math.floor(list.length * share)] ?? Math.max(...list);
-  // A value that a node got but never returned may not count, so it can rank anywhere.
-  const least = pick(times.map((time) => (time.most < Infinity ? time.least : 0)));
-  const most = pick(times.map((time) => time.most));
-  const isBound = bound === 'at most ' || bound === 'less than ';
-  return seconds >= least * 0.995 - 1e-5 && (isBound || seconds <= most * 1.005 + 1e-5);
-}
-
 /** The generator of `g-set` can add a value twice. */
 const getFirstAdds = (facts: Facts) => getValues(facts).map((value) => getAdd(facts, value));
-
-const getAcknowledged = (facts: Facts) =>
-  getFirstAdds(facts).filter(({ outcome }) => outcome === 'ok');
 
 /** The statements in the report's opening paragraph. */
 export const REPORT_RULES: Rule[] = [
@@ -48,13 +30,4 @@ export const REPORT_RULES: Rule[] = [
       (Boolean(atLeast) || Number(part) >= times.filter(({ most }) => most < Infinity).length)
     );
   }),
-  rule(
-    `The median time to reach all nodes was ${DURATION}, and the maximum was ${DURATION}`,
-    ({ facts }, ...parts) => {
-      const times = getAcknowledged(facts)
-        .map((add) => getPropagation(facts, add))
-        .filter(({ least }) => least < Infinity);
-      return isQuantile(times, 0.5, parts.slice(0, 3)) && isQuantile(times, 1, parts.slice(3));
-    },
-  ),
 ];

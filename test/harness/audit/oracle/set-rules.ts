@@ -191,7 +191,7 @@ export const SET_RULES: Rule[] = [
     },
   ),
   rule(
-    'reads were stale for NUMBER ms \\(median\\), NUMBER ms \\(p95\\), NUMBER ms \\(max\\)',
+    '[Rr]eads were stale for NUMBER ms \\(median\\), NUMBER ms \\(p95\\), NUMBER ms \\(max\\)',
     ({ facts }, ...claims) => {
       const values = [...getStableValues(facts), ...getLostValues(facts)];
       const times = values.map((value) => getStaleness(facts, value));

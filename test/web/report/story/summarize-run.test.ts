@@ -32,11 +32,13 @@ describe('run summary', () => {
     expect(findUnfinishedValues({ values: { list, total: 5 } })).toEqual([2, 3, 4]);
   });
 
-  it('reports propagation times and finds the slowest value', () => {
+  it("repeats the terminal's latencies and finds the slowest value", () => {
     const list = [value(0, 0, 2000), value(0, 0, 5000), value(0, 0, 3000), value(0, 0, null)];
     const run = { ...uneventfulRun, values: { list, total: 4 } };
+    run.summary = [['staleness', 'reads were stale for 1 ms (median), 4 ms (p95), 4 ms (max)']];
     expect(summarizeRun(run)).toEqual([
-      '3 of 4 values reached all nodes. The median time to reach all nodes was 3 ms, and the maximum was 5 ms.',
+      '3 of 4 values reached all nodes.',
+      'Reads were stale for 1 ms (median), 4 ms (p95), 4 ms (max).',
     ]);
     expect(findSlowestValue(run)).toBe(1);
   });
@@ -49,13 +51,11 @@ describe('run summary', () => {
       return [...summarizeRun(run), describeBounds(run), findSlowestValue(run)];
     };
     expect(summarize(9000)).toEqual([
-      'The median time to reach all nodes was 3 ms, and the maximum was at most 9 ms.',
       "The messages don't show exactly when 1 of 5 values reached each node, so its times are upper bounds.",
       1,
     ]);
-    expect(summarize(1000)[0]).toMatch(/the maximum was 3 ms/);
     expect(summarize(9000, 9000, 9000, 9000, null)[0]).toBe(
-      'At least 8 of 9 values reached all nodes. The median time to reach all nodes was at most 9 ms, and the maximum was at most 9 ms.',
+      'At least 8 of 9 values reached all nodes.',
     );
   });
 
@@ -63,7 +63,6 @@ describe('run summary', () => {
     const list = [value(0, 0, 2000), { ...value(0, 0, 2000), outcome: 'info' as const }];
     expect(summarizeRun({ ...uneventfulRun, values: { list, total: 9 } })).toEqual([
       'The report traces the first 2 of 9 values.',
-      'The median time to reach all nodes was 2 ms, and the maximum was 2 ms.',
     ]);
   });
 
