@@ -9,6 +9,19 @@ import { checkWorkloadHistory, readRecorded } from '../../support/histories/reco
 const nodes = { nameOf: (process: number) => `n${process % 3}`, count: 3 };
 
 describe('summarizeResults', () => {
+  it.each(['apart', 'loop', 'misdirected', 'no answer', 'silent', 'unserved', 'lost update'])(
+    'states what the checker found, although the likely cause "%s" is listed first',
+    (type) => {
+      const verdict = { maelstrom: false, strict: false, count: 1, evidence: [] };
+      const cause = { ...verdict, type, problem: 'A cause' };
+      const lost = { ...verdict, type: 'lost', problem: 'A value was lost' };
+      const results = { 'valid?': false, 'strictly-valid?': false, success: '' };
+      const summarize = (...findings: (typeof lost)[]) =>
+        summarizeResults({ ...results, findings }, 'default').text;
+      expect([summarize(cause, lost), summarize(cause)]).toEqual(['A value was lost', 'A cause']);
+    },
+  );
+
   it.each([
     ['g-set', 'sound', 'All 105 values appeared in the last read'],
     ['g-set', 'seen-then-forgotten', '12 values were lost: 0, 9, 18, 27, 36 and 7 more'],

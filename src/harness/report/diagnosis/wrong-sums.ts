@@ -48,7 +48,9 @@ export function diagnoseWrongSum(
   if (skippedKeys && skippedKeys.length > 0)
     return [createSkippedKeysFinding(read, readKeys, skippedKeys)];
   const areShared = readKeys.length > 1 && readKeys.some(({ writers }) => writers.size > 1);
-  const findings = areShared ? [] : readKeys.flatMap((key) => key.findWrongAdds(adds));
+  const findings = areShared
+    ? []
+    : readKeys.flatMap((key) => key.findWrongAdds(adds, areNodesIsolated));
   const mustGrow = storedSum < validRange[0] && adds.every(({ body }) => Number(body.delta) > 0);
   if (!mustGrow || findings.some(({ count }) => count > 0)) return findings;
   const lowered = createMisuseFinding('lowered count');
@@ -101,7 +103,7 @@ class CounterKey {
    * Finds the adds that moved the value in the direction of its error. A value is too high if a
    * positive add was applied twice or a negative add was lost, and too low in the opposite cases.
    */
-  findWrongAdds(adds: readonly ServedRequest[]): Finding[] {
+  findWrongAdds(adds: readonly ServedRequest[], areNodesIsolated: boolean): Finding[] {
     const writerAdds = adds.filter(({ node }) => this.writers.has(node));
     const range = getSumRange(writerAdds);
     if (isWithin(this.value, range)) return [];
@@ -112,7 +114,8 @@ class CounterKey {
     // A failed cas matches an add only by its delta, which proves nothing unless the amounts add up.
     const { finding, lostSum } = this.#findIgnoredCasFailures(possiblyLost);
     return [
-      this.#findDuplicateAdds(getAddsWithSign(errorSign)),
+      // Nodes that talk to each other can write each other's adds.
+      ...(areNodesIsolated ? [this.#findExcessWrites(getAddsWithSign(errorSign), errorSign)] : []),
       ...(possiblyLost.length > 0 ? [this.#findLostUpdates()] : []),
       ...(isWithin(this.value + lostSum, range) ? [finding] : []),
     ];
@@ -180,34 +183,25 @@ class CounterKey {
     return { finding, lostSum };
   }
 
-  /**
-   * Finds adds that were applied twice. Matches each change of the value to a pending add with the
-   * same delta. A change whose matching adds are all taken is a duplicate.
-   */
-  #findDuplicateAdds(adds: readonly ServedRequest[]): Finding {
+  /** Finds the nodes whose cas requests moved the value further than all of their adds together. */
+  #findExcessWrites(adds: readonly ServedRequest[], sign: number): Finding {
     const finding = createMisuseFinding('written twice');
-    const appliedAdds = new Map<ServedRequest, number>();
-    let previousValue = 0;
-    for (const call of this.#calls) {
-      if (!getWrittenValue(call)) continue;
-      const newValue = getWrittenNumber(call);
-      const delta = newValue - previousValue;
-      previousValue = newValue;
-      const matchingAdds = call.pendingRequests.filter(
-        (pending) => adds.includes(pending) && pending.body.delta === delta,
+    const writes = this.#calls.filter((call) => getWrittenValue(call));
+    for (const node of this.writers) {
+      const changes = writes.map((call, index) =>
+        call.node === node && call.request.type === 'cas'
+          ? sign * (getWrittenNumber(call) - getWrittenNumber(writes[index - 1]))
+          : 0,
       );
-      const next = matchingAdds.find((pending) => !appliedAdds.has(pending));
-      if (next) appliedAdds.set(next, newValue);
-      const [first] = matchingAdds;
-      if (next || !first) continue;
-      const { client, body, node } = { ...first, node: call.node };
-      const retryHint =
-        'Did the node retry after a timeout? A request that times out may still have taken effect.';
-      const why =
-        matchingAdds.length === 1
-          ? `${node} appears to have applied the request ${quote(body)} from ${client} twice: it set ${this.name} to ${appliedAdds.get(first)} and then added ${delta} again, which gave ${newValue}. ${retryHint}`
-          : `${node} added ${delta} to ${this.name} more than ${matchingAdds.length} times, but only ${matchingAdds.length} pending requests had that delta. ${retryHint}`;
-      addExplanation(finding, why);
+      const written = sumNumbers(changes.filter((change) => change > 0));
+      const ownAdds = adds.filter((add) => add.node === node);
+      const received = sign * sumNumbers(ownAdds.map(({ body }) => Number(body.delta)));
+      if (written <= received) continue;
+      const [verb, request] = sign > 0 ? ['raised', 'add'] : ['lowered', 'subtract'];
+      addExplanation(
+        finding,
+        `${node} ${verb} ${this.name} by ${written} in total with cas, but its clients asked it to ${request} only ${received}. Did the node retry after a timeout? A request that times out may still have taken effect.`,
+      );
     }
     return finding;
   }

@@ -7,7 +7,7 @@ import {
   type Validity,
 } from '../../checkers/finding.ts';
 import { getValidity, type Results, type Verdict } from '../../checkers/checker.ts';
-import { hasType, type FindingType, isDiagnosis } from '../../checkers/finding-types.ts';
+import { hasType, type FindingType, isLikelyCause } from '../../checkers/finding-types.ts';
 import { inferRules, type SavedRun } from '../saved-run.ts';
 
 /** Findings quote what nodes sent, which can have any length. `results.json` has the full text. */
@@ -52,8 +52,8 @@ export function summarizeResults(
   const deciding = putInvalidMessagesFirst(results.findings).filter(
     (item) => valid !== true && getFindingValidity(item, rules) === valid,
   );
-  // A diagnosis only takes on the verdict, and can be unrelated to the failure.
-  const finding = deciding.find((item) => !isDiagnosis(item)) ?? deciding[0];
+  // A likely cause only takes on the verdict, and can be unrelated to the failure.
+  const finding = deciding.find((item) => !isLikelyCause(item)) ?? deciding[0];
   if (!finding) return { text: results.success ?? '' };
   const text = formatWithCause(finding, finding.sentence ?? finding.problem);
   return {

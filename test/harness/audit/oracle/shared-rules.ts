@@ -75,6 +75,7 @@ function getFailedReads({ operations }: Facts) {
 /** Advice and definitions, which state no fact about the run. */
 const ADVICE = [
   'This alone does not fail the test',
+  'This affects only the Maelstrom verdict, not the strict verdict',
   'If the nodes only need more time, raise --quiet-time',
   'The test does not show that the nodes work while a fault lasts',
   'JSON object keys are always strings, so numbers that are used as keys become strings',

@@ -7,7 +7,7 @@ import { SimulatedClock } from '../../../../src/harness/cluster/time/simulated-c
 import type { Fault } from '../../../../src/harness/faults/fault.ts';
 import { explainRun } from '../../../../src/harness/report/explain-run.ts';
 import { RunWriter } from '../../../../src/harness/results/run-writer.ts';
-import { isDiagnosis } from '../../../../src/harness/checkers/finding-types.ts';
+import { isLikelyCause } from '../../../../src/harness/checkers/finding-types.ts';
 import {
   formatWithCause,
   summarizeResults,
@@ -56,9 +56,9 @@ async function getExplanation(
   while (outcomes.length === 0) clock.step();
   const { results } = explainRun(await store.close(outcomes[0] as TestOutcome), [], 'maelstrom');
   const { text, finding } = summarizeResults(results, 'maelstrom');
-  expect(isDiagnosis({ type: finding ?? '' })).toBe(false);
+  expect(isLikelyCause({ type: finding ?? '' })).toBe(false);
   const [first] = results.findings;
-  return first && isDiagnosis(first)
+  return first && isLikelyCause(first)
     ? formatWithCause(first, first.sentence ?? first.problem)
     : text;
 }
@@ -222,7 +222,7 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
     'repeats an add after a timeout',
     'g-counter',
     counter((now, sum) => casUntilDone(now, sum, 1000)),
-    /^n\d (appears to have applied .* twice|added .* more than ).*\. Did the node retry after a timeout\?/,
+    /^n\d raised key .* by \d+ in total with cas, but its clients asked it to add only \d+\. Did the node retry after a timeout\?/,
     {
       schedule: [
         { kind: 'service-slow', from: 1, to: 3, services: ['lin-kv'], delayMs: 600 } as Fault,
@@ -329,3 +329,26 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
     expect(await getExplanation(workload, handle, more)).toMatch(expected);
   },
 );
+
+/** Stores all keys in one value of lin-kv, which it reads and then overwrites. */
+const overwritesDatabase: Handler = function* handle({ reply }, { txn }) {
+  const stored = yield* callLinKv({ type: 'read', key: 'db' });
+  const writes = [...((stored?.value ?? []) as [unknown, unknown][])];
+  const results = (txn as [string, unknown, unknown][]).map(([f, key, value]) => {
+    if (f !== 'r') writes.push([key, value]);
+    // No read returns a write, so the test fails whether or not an overwrite loses anything.
+    return [f, key, value];
+  });
+  yield* callLinKv({ type: 'write', key: 'db', value: writes });
+  reply({ type: 'txn_ok', txn: results });
+};
+
+it.each([
+  ['txn-list-append', true],
+  ['txn-rw-register', false],
+])('an overwrite is a cause only if clients never overwrite values: %s', async (name, isCause) => {
+  const text = await getExplanation(name, overwritesDatabase, { timeLimit: 2, rate: 200 });
+  expect(text).toMatch(isCause ? /^Nodes overwrote values/ : /transaction/i);
+  expect(text.startsWith('Nodes overwrote values')).toBe(isCause);
+  expect(text).not.toMatch(/serializable/);
+});

@@ -122,7 +122,7 @@ function describeEvidence(
       return `${updater} read ${formatTransactionValue(value)} and then wrote ${formatTransactionValue(next)}`;
     }
     case 'inferred':
-      return `the transaction at event ${evidence.by.invoked} read ${formatTransactionValue(next)} from this key and saw another write by the writer of ${formatTransactionValue(value)}, so ${formatTransactionValue(next)} must be the later value, or the read would have missed ${formatTransactionValue(value)}`;
+      return `the transaction at event ${evidence.by.invoked} read ${formatTransactionValue(next)} from this key and saw another write by the writer of ${formatTransactionValue(value)}, so ${formatTransactionValue(next)} must be the later value`;
     default: {
       const { first, second } = evidence;
       const laterActor = evidence.kind === 'session' ? 'the same process' : 'another transaction';
