@@ -57,6 +57,8 @@ export function watchMailbox(actor: AnyActor, onEnter: () => void, onLeave: () =
 interface IgnoredEventListener {
   /** Called after a running machine has processed an event without taking a transition. */
   onIgnored(actor: AnyActor, event: AnyEventObject): void;
+  /** Called after a machine has processed an event, with the transitions of its first microstep. */
+  onHandled(actor: AnyActor, event: AnyEventObject, transitions: readonly Transition[]): void;
   /** Called before the root and its descendants stop. */
   onStop(): void;
 }
@@ -67,13 +69,14 @@ interface IgnoredEventListener {
  */
 export function watchIgnoredEvents(
   root: AnyActor,
-  { onIgnored, onStop }: IgnoredEventListener,
+  { onIgnored, onHandled, onStop }: IgnoredEventListener,
 ): (actor: AnyActor) => void {
   const system = root.system as unknown as System;
   const { onMicrostep } = system;
-  let count = 0;
+  /** The first transitions that the innermost running actor took for its current event. */
+  let taken: readonly Transition[] | undefined;
   system.onMicrostep = (transitions, actor, context, event) => {
-    count++;
+    taken ??= transitions;
     onMicrostep?.(transitions, actor, context, event);
   };
   return (actor) => {
@@ -82,9 +85,13 @@ export function watchIgnoredEvents(
     const { _process: process } = mailbox;
     mailbox._process = (event) => {
       if (actor === root && event.type === 'xstate.stop') onStop();
-      const before = count;
+      const outer = taken;
+      taken = undefined;
       process(event);
-      if (count === before && actor.getSnapshot().status === 'active') onIgnored(actor, event);
+      const transitions = taken;
+      taken = outer;
+      if (transitions) onHandled(actor, event, transitions);
+      else if (actor.getSnapshot().status === 'active') onIgnored(actor, event);
     };
   };
 }

@@ -80,6 +80,7 @@ describe('the audit of a node that never repairs a loss', () => {
     ],
     ['a wrong control run', /value \d+ is not missing.*/, 'this does not happen', 'false'],
     ['a message that was never sent', /n\d→n\d/, 'n1→n1', 'false'],
+    ['a long sentence', /(?<=throughput +)\d/, `${'0'.repeat(160)}$&`, 'too long'],
     ['a new sentence', /availability/, '$&. The nodes are fast', 'unparsed'],
   ])('rejects %s', async (_, pattern, replacement, verdict) => {
     const summary = output.summary.replace(pattern, replacement);
@@ -122,6 +123,8 @@ describe('the audit of a statement about a path, a log, a reply, or a command', 
     [/\d+(?= messages? from a node to itself)/, { flaw: 'misroutes' }, {}],
     [/(?<=ignored )\d+(?=.* no guard passed)/, { flaw: 'filters' }, {}],
     [/(?<=ignored )\d+(?=.* in state napping)/, { flaw: 'naps' }, {}],
+    [/(?<=handled )\d+/, { relays: false }, {}],
+    [/\d(?= ended in state up)/, { relays: false }, {}],
     [/(?<=fired on n\d at )\d/, { flaw: 'tires', repair: 'full state' }, {}],
     [/\d+(?=\.\d %\) were sent after)/, { repair: 'full state' }, {}],
     [

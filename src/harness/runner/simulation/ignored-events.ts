@@ -1,9 +1,6 @@
 import type { AnyActor, AnyEventObject, AnyMachineSnapshot } from 'xstate';
 import { isRequest, type MessageEvent, type NodeInput } from '../../../node/api/events.ts';
-import {
-  formatStateSuffix,
-  getActorSourceName,
-} from '../../../node/runtime/host/describe-failure.ts';
+import { formatStateSuffix } from '../../../node/runtime/host/describe-failure.ts';
 import { matchesAnyDescriptor } from '../../../node/statechart/events.ts';
 import type { EndpointId } from '../../../node/wire/message.ts';
 import { quote } from '../../../node/wire/quote.ts';
@@ -13,15 +10,14 @@ import {
   isStateMachine,
 } from '../../../node/xstate/internals.ts';
 import { watchIgnoredEvents, watchTimers } from '../../../node/xstate/system-internals.ts';
-import type { CheckerSummaryLine } from '../../checkers/checker.ts';
+import { hasMissingValues } from '../../checkers/checker.ts';
 import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
-import { formatCountedNoun, formatWordList } from '../../utils/format.ts';
+import { formatCountedNoun } from '../../utils/format.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
 import { groupBy } from '../../utils/group-by.ts';
 import type { TestOutcome } from '../test-run.ts';
-
-/** The maximum number of lines in a row, and of nodes in a line. */
-const MAX_LISTED = 3;
+import { MachineActivity } from './machine-activity.ts';
+import { formatChildSuffix, formatNodes, toRow } from './machine-rows.ts';
 
 /** The messages of one type that machines ignored in one state. */
 interface IgnoredMessages {
@@ -50,6 +46,7 @@ export class IgnoredEvents {
   readonly #messages = new Map<string, IgnoredMessages>();
   /** For each node, the timers that were still stopped when its last start ended. */
   readonly #stoppedTimers = new Map<EndpointId, StoppedTimer[]>();
+  readonly #activity = new MachineActivity();
   readonly #watchers = new WeakMap<object, (actor: AnyActor) => void>();
 
   constructor(now: () => Nanoseconds) {
@@ -63,7 +60,10 @@ export class IgnoredEvents {
     this.#watchers.get(actor.system)?.(actor);
   }
 
-  /** Adds the rows `ignored` and `timers` to the summary of a test that completed without passing. */
+  /**
+   * Adds the rows `ignored` and `timers` to the summary of a test that completed without passing,
+   * and what the machines did if a value is missing.
+   */
   addRows<T extends TestOutcome>(outcome: T): T {
     const { end, results, loadBeganAt } = outcome;
     const hasPassed = results['valid?'] === true && results['strictly-valid?'] === true;
@@ -73,6 +73,7 @@ export class IgnoredEvents {
       ...(results.summary ?? []),
       ...toRow('ignored', describeMessages([...this.#messages.values()])),
       ...toRow('timers', describeTimers(timers, loadBeganAt)),
+      ...(hasMissingValues(results) ? this.#activity.toRows() : []),
     ];
     return { ...outcome, results: { ...results, summary } };
   }
@@ -100,7 +101,11 @@ export class IgnoredEvents {
           if (name) timers.set(event.type, { node, name, firedAt: this.#now() });
         }
       },
+      onHandled: (actor, event, transitions) => {
+        if (isMessage(event)) this.#activity.addMessage(node, actor, event, transitions);
+      },
       onStop: () => {
+        this.#activity.addFinalStates(node, root);
         const running = [...stopped].filter(([actor]) => actor.getSnapshot().status === 'active');
         this.#stoppedTimers.set(
           node,
@@ -130,9 +135,6 @@ function findHandlingState(actor: AnyActor, type: string) {
     matchesAnyDescriptor([...transitions.keys()], type),
   );
 }
-
-const formatChildSuffix = (actor: AnyActor) =>
-  getParentActor(actor) ? ` in child actor ${quote(getActorSourceName(actor))}` : '';
 
 /** Names a timer, unless no active state has a transition for its event. */
 function nameGuardedTimer(actor: AnyActor, type: string): string | undefined {
@@ -171,14 +173,4 @@ function describeTimers(timers: readonly StoppedTimer[], loadBeganAt: Nanosecond
       'To keep it running, add a transition without a guard that restarts it',
     ].join('. ');
   });
-}
-
-function formatNodes(nodes: readonly EndpointId[]): string {
-  if (nodes.length > MAX_LISTED) return `${nodes.length} nodes`;
-  return formatWordList(nodes.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1)));
-}
-
-function toRow(label: string, lines: readonly string[]): CheckerSummaryLine[] {
-  const more = lines.length > MAX_LISTED ? [`and ${lines.length - MAX_LISTED} more`] : [];
-  return lines.length > 0 ? [[label, [...lines.slice(0, MAX_LISTED), ...more].join('\n')]] : [];
 }

@@ -29,10 +29,12 @@ export interface Output {
 }
 
 export interface Statement {
-  verdict: 'true' | 'false' | 'unparsed';
+  verdict: 'true' | 'false' | 'unparsed' | 'too long';
   label: string;
   text: string;
 }
+
+const MAX_SENTENCE_LENGTH = 160;
 
 /** These rows hold paths, commands, and the speed of the host. */
 const UNAUDITED_ROWS = new Set(['results', 'report', 'repeat', 'replay', 'simulated']);
@@ -101,6 +103,9 @@ export async function auditOutput(output: Output): Promise<Statement[]> {
     ...exploration.map((text) => ['explore', text] as const),
     ['paragraph', paragraph.join(' ')] as const,
   ]) {
+    // An excerpt is a table of messages.
+    for (const text of label === 'excerpt' ? [] : line.split(/(?<=[.?]) /))
+      if (text.length > MAX_SENTENCE_LENGTH) statements.push({ verdict: 'too long', label, text });
     const isAudited = isKnownWorkload || SHARED_ROWS.has(label);
     let rest = isAudited ? line : (/(Without (the|any) |The failure also).*/.exec(line)?.[0] ?? '');
     while (rest !== '') {

@@ -24,7 +24,7 @@ const never = () => false;
  * Returns the rows about ignored events for two nodes. A client adds two values at n0, which sends
  * each to n1, so the test fails unless `config` stores them.
  */
-async function getRows({ on, ...config }: any) {
+async function getRows({ on, ...config }: any, labels = /ignored|timers/) {
   const node = setup({ schemas }).createMachine({
     context: ({ input }: any) => ({ ...input, values: [] }),
     ...config,
@@ -43,7 +43,7 @@ async function getRows({ on, ...config }: any) {
   }));
   const size = { nodeCount: 2, timeLimit: 1, quietTime: 0.1, seed: 1 };
   const { results } = await simulate({ node, workload: 'broadcast', operations, ...size });
-  return results.summary!.flatMap(([label, text]) => (/ignored|timers/.test(label) ? text : []));
+  return results.summary!.flatMap(([label, text]) => (labels.test(label) ? text : []));
 }
 
 const NO_TRANSITION = 'because no active state has a transition for that type';
@@ -133,5 +133,43 @@ describe('the summary of a simulation names no ignored event', () => {
     ],
   ])('if %s', async (_, config) => {
     expect(await getRows({ ...config, on: { ...takesGossip, ...config.on } })).toEqual([]);
+  });
+});
+
+describe('the summary of a simulation with a missing value', () => {
+  it('names the transition that handled a message, and the state that defines it', async () => {
+    const isFirst = ({ event }: any) => event.body.value === 1;
+    const gossip = [{ guard: isFirst, actions: function keep() {} }, { target: 'down' }];
+    const states = { up: { on: { gossip } }, down: {} };
+    expect(await getRows({ initial: 'up', states }, /handled|states/)).toEqual([
+      'n1 handled 1 "gossip" message in state up: [isFirst] keep\nn1 handled 1 "gossip" message in state up: no actions → down',
+      'n0 ended in state up\nn1 ended in state down',
+    ]);
+  });
+
+  it('lists client requests only if their type took several transitions', async () => {
+    const broadcast = { target: 'busy', actions: [store, reply()] };
+    const states = { idle: { on: { broadcast } }, busy: {} };
+    const [row] = await getRows({ initial: 'idle', states }, /handled/);
+    expect(row!.split('\n')).toEqual([
+      expect.stringMatching(/^n0 handled 1 "broadcast" message in state idle: .* → busy$/),
+      expect.stringMatching(/^n0 handled 1 "broadcast" message: /),
+    ]);
+  });
+
+  it('names the transitions and final states of child machines', async () => {
+    const invoke = child({ initial: 'up', states: { up: { on: { gossip: 'down' } }, down: {} } });
+    const on = { gossip: { actions: forwardTo('child') } };
+    expect(await getRows({ invoke, on }, /handled|states/)).toEqual([
+      expect.stringContaining(
+        '1 "gossip" message in state up in child actor "link": no actions → down',
+      ),
+      'n0 had a child actor "link" in state up\nn1 had a child actor "link" in state down',
+    ]);
+  });
+
+  it('has neither row if no value is missing', async () => {
+    const config = region('up', { on: { gossip: { actions: store } } });
+    expect(await getRows(config, /handled|states/)).toEqual([]);
   });
 });
