@@ -124,7 +124,7 @@ export class RunMonitor {
   /** Records a reply to a client that has already timed out and disconnected. */
   recordLateReply({ src, dest, body }: NetworkMessage): void {
     if (!isReply(body)) return;
-    this.#lateReply ??= `${src} sent the reply ${quote(body)} to ${dest} after that client had disconnected, as clients do after a timeout. Maelstrom ignores all later output from ${src} when this happens, so the test may fail there. Reply before the timeout, with an error if necessary`;
+    this.#lateReply ??= `${src} sent the reply ${quote(body)} to ${dest} after that client had disconnected. Clients disconnect after a timeout. Maelstrom ignores all later output from ${src} when this happens, so the test may fail there. Reply before the timeout, with an error if necessary`;
   }
 
   /** Whether a message loop is suspected or confirmed. */

@@ -105,7 +105,7 @@ export const REPLY_RULES: Rule[] = [
     },
   ),
   rule(
-    `NODE sent the reply ${QUOTE} to (\\w+) after that client had disconnected, as clients do after a timeout\\. Maelstrom ignores TEXT`,
+    `NODE sent the reply ${QUOTE} to (\\w+) after that client had disconnected\\. Clients disconnect after a timeout\\. Maelstrom ignores TEXT`,
     ({ facts }, node, text, client) =>
       getReplies(facts, node).some(
         (reply) =>
