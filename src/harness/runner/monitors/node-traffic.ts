@@ -72,6 +72,8 @@ export class NodeTraffic {
   possiblyIgnored: TrackedRpc | undefined;
   lastReceivedRequest: NetworkMessage | undefined;
   lastRpc: TrackedRpc | undefined;
+  /** The number of requests that the node has sent since its last reply. */
+  rpcsSinceReply = 0;
   /**
    * The client request that led, directly or through replies, to the last message that the node
    * received. This is an estimate: a process can receive another message before it reacts to the
@@ -126,6 +128,7 @@ export class NodeTraffic {
     this.wasLastQueued = arrivedAt !== undefined && this.isQueued(arrivedAt, time);
     this.answeredUntil = Math.max(this.answeredUntil, arrivedAt ?? 0);
     this.repliedAt = time;
+    this.rpcsSinceReply = 0;
     this.unanswered--;
     const index = this.inbox.findIndex(
       ({ src, body: { msg_id: msgId } }) => src === dest && isSameJson(msgId, body.in_reply_to),

@@ -64,6 +64,9 @@ interface DetectorOptions {
   causeOfMessageLoss?: (message: NetworkMessage, sentAt: Nanoseconds) => string | undefined;
 }
 
+/** A node that completed a request this recently is slow, not stuck. */
+const RECENT_RPC_MS = 1000;
+
 /**
  * Detects nodes that stop replying entirely (`silent`), never reply to one request type
  * (`unserved`), or send replies to the wrong recipient (`misdirected`), and suggests a likely
@@ -124,6 +127,7 @@ export class UnresponsiveNodeDetector implements Journal {
     const rpc = this.#requests.sent(message, time);
     if (rpc && !isReply(message.body)) {
       this.#rpcTimeouts.recordRequest(rpc);
+      this.#requests.trafficByNode.get(message.src)!.rpcsSinceReply++;
     } else if (rpc?.arrivedAt !== undefined) {
       this.#rpcTimeouts.recordReply(message.src, rpc.arrivedAt, time);
     }
@@ -245,10 +249,15 @@ export class UnresponsiveNodeDetector implements Journal {
     if (since === undefined) return;
     const from = Math.min(since, invokedAt);
     if (this.#options.getFaultImpact(node, from) === 'own') return;
-    const { inbox } = this.#requests.trafficByNode.get(node)!;
+    const { inbox, rpcsSinceReply, lastCompletedRpcs } = this.#requests.trafficByNode.get(node)!;
     const next = new Set([inbox[0], inbox.find(({ body }) => hasMsgId(body))]);
+    const stall = this.#createStall(node, from);
+    const isRecent = (rpc: TrackedRpc | undefined) =>
+      rpc !== undefined && timedOutAt - rpc.requestedAt < RECENT_RPC_MS * NANOSECONDS_PER_MS;
+    const isWorking = isRecent(stall.awaitedRpc) && [...lastCompletedRpcs.values()].some(isRecent);
     this.#silences.set(node, {
-      ...this.#createStall(node, from),
+      ...stall,
+      requestCount: isWorking && rpcsSinceReply > 1 ? rpcsSinceReply : undefined,
       since,
       nextMessages: [...next].filter((message) => message !== undefined),
       noticedAt: timedOutAt,
@@ -315,9 +324,10 @@ export class UnresponsiveNodeDetector implements Journal {
         }
       } else if (silence) {
         const explanation = explainer.explainSilence(silence, stats, this.#isBusy(silence));
-        addExplanation(silent, explanation, { node });
+        const finding = silence.requestCount ? unserved : silent;
+        addExplanation(finding, explanation, { node });
         // Maelstrom can pass a test in which a node never replies again. The strict rules fail it.
-        if (isStillSilent && !silence.isExplainedByFault) silent.strict = false;
+        if (isStillSilent && !silence.isExplainedByFault) finding.strict = false;
       }
     }
     return [silent, unserved];

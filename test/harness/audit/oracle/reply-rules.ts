@@ -28,6 +28,16 @@ const QUOTE = '(\\{\\S*)';
 /** The statements about requests that failed or got no reply, and about nodes that crashed. */
 export const REPLY_RULES: Rule[] = [
   rule(
+    `It sent NUMBER requests of its own before a client timed out, such as ${QUOTE} to (\\S+?)`,
+    ({ facts, line }, count, text, dest) => {
+      const sent = facts.messages.filter(({ src }) => src === toNodes(line)[0]);
+      return (
+        sent.length >= Number(count) &&
+        sent.some((item) => item.dest === dest && quotes(text, item))
+      );
+    },
+  ),
+  rule(
     `NODE (?:has sent no replies since TIME|sent no replies from TIME to TIME)(?:\\. The next message it received was ${QUOTE} from (\\w+)(?:, and the first unanswered request was ${QUOTE} from (\\w+))?)?`,
     ({ facts }, node, since, from, to, next, sender, request, client) => {
       const [start, end] = [Number(since ?? from), Number(to ?? Infinity)];
