@@ -112,7 +112,7 @@ class CounterKey {
       writerAdds.filter(({ body }) => Math.sign(Number(body.delta)) === sign);
     const possiblyLost = getAddsWithSign(-errorSign);
     // A failed cas matches an add only by its delta, which proves nothing unless the amounts add up.
-    const { finding, lostSum } = this.#findIgnoredCasFailures(possiblyLost);
+    const { finding, lostSum } = this.#findIgnoredCasFailures(writerAdds);
     return [
       // Nodes that talk to each other can write each other's adds.
       ...(areNodesIsolated ? [this.#findExcessWrites(getAddsWithSign(errorSign), errorSign)] : []),
@@ -156,7 +156,7 @@ class CounterKey {
 
   #findIgnoredCasFailures(adds: readonly ServedRequest[]): { finding: Finding; lostSum: number } {
     const finding = createMisuseFinding('refused cas');
-    let lostSum = 0;
+    const lost = new Set<ServedRequest>();
     for (const [index, call] of this.#calls.entries()) {
       const { request, reply, pendingRequests } = call;
       if (request.type !== 'cas' || reply.type !== 'error') continue;
@@ -164,22 +164,26 @@ class CounterKey {
       const matchingAdds = pendingRequests.filter(
         (pending) => adds.includes(pending) && pending.body.delta === delta,
       );
-      const [add] = matchingAdds;
+      const add = matchingAdds.find((item) => !lost.has(item));
       if (!add || add.reply?.type !== 'add_ok') continue;
       const later = this.#calls.slice(index + 1);
-      const wasRetried = later.some(
-        (laterCall) =>
-          getWrittenValue(laterCall) &&
-          matchingAdds.some((matchingAdd) => laterCall.pendingRequests.includes(matchingAdd)),
-      );
+      const wasRetried = later.some((retry) => {
+        if (!getWrittenValue(retry) || !retry.pendingRequests.includes(add)) return false;
+        // A cas by the delta of a concurrent add is no retry of this one.
+        const change = Number(retry.request.to) - Number(retry.request.from);
+        return change === delta || !retry.pendingRequests.some(({ body }) => body.delta === change);
+      });
       if (wasRetried) continue;
-      lostSum += delta;
-      const rejection = `${call.service} rejected the request ${quote(request)} from ${call.node} (${reply.text as string})`;
+      lost.add(add);
+      const rejection = `${call.service} rejected a "cas" of ${quote(request.from)} to ${quote(request.to)} from ${call.node} (${reply.text as string})`;
       addExplanation(
         finding,
         `${rejection}, but ${call.node} still replied "add_ok" to its client. When a cas fails, read the key again and retry.`,
       );
     }
+    const lostSum = sumNumbers([...lost].map(({ body }) => Number(body.delta)));
+    const total = `${lost.size} acknowledged adds had a failed cas and no successful write. They total ${lostSum}.`;
+    if (lost.size > 1) finding.evidence[0] = { why: [...finding.evidence[0]!.why!, total] };
     return { finding, lostSum };
   }
 

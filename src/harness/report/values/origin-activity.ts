@@ -5,6 +5,7 @@ import type { Nanoseconds } from '../../cluster/time/clock.ts';
 import type { SendLine } from '../../results/read-journal.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
 import { getTestNodeIds } from '../../runner/test-options.ts';
+import { getOrAdd } from '../../utils/get-or-add.ts';
 import { groupBy } from '../../utils/group-by.ts';
 import type { RecordedRun } from '../recording/record-run.ts';
 import { formatReportTime, toMicroseconds } from '../report-data.ts';
@@ -20,13 +21,20 @@ interface Inbound {
   repliesTo: string | undefined;
 }
 
+/** The values that a node sent to another, when it last sent one, and when it last repeated one. */
+type Link = { keys: Set<unknown>; lastAt?: Nanoseconds; repeatedAt?: Nanoseconds };
 type Delivery = Inbound & { at: Nanoseconds };
 
-/** What the node that got a value from a client did with it. */
+/** What a node that had a value did with it. */
 export interface OriginActivity {
   key: unknown;
   node: EndpointId;
+  isOrigin: boolean;
+  /** When it got the value from a client. */
   addedAt?: Nanoseconds;
+  /** Whether any of its messages, other than an acknowledgment, listed the value. */
+  hasListed?: boolean;
+  links: Map<EndpointId, Link>;
   /** Whether it then sent any message to another node or a service. */
   hasSent: boolean;
   /** Its messages that had the value in a proven field: their types, and their number by receiver. */
@@ -39,16 +47,19 @@ export interface OriginActivity {
 
 const getRequestKey = (peer: EndpointId, msgId: unknown) => `${peer} ${String(jsonKey(msgId))}`;
 
-/** Reads the journal again, to follow the origin of each value that a finding refers to. */
+/** Reads the journal again, to follow the holders of each value that a finding refers to. */
 export function recordOriginActivity(
   { paths, tracer }: Pick<RecordedRun, 'paths' | 'tracer'>,
   run: Pick<SavedRunRecord, 'options' | 'messages'>,
 ): OriginActivity[] {
   const nodes = getTestNodeIds(run.options);
-  const activities = [...paths].map(([key, { value }]): OriginActivity => {
-    const sends = { types: new Set<string>(), counts: new Map(), requests: new Set<string>() };
-    return { key, node: nodes[value.node]!, hasSent: false, ...sends };
-  });
+  const linksByNode = new Map(nodes.map((node) => [node, new Map<EndpointId, Link>()]));
+  const activities = [...paths].flatMap(([key, { value }]) =>
+    [...linksByNode].map(([node, links]): OriginActivity => {
+      const sends = { types: new Set<string>(), counts: new Map(), requests: new Set<string>() };
+      return { key, node, isOrigin: node === nodes[value.node], links, hasSent: false, ...sends };
+    }),
+  );
   const byNode = groupBy(activities, ({ node }) => node);
   const inbound = new Map<number, Inbound>();
 
@@ -56,15 +67,22 @@ export function recordOriginActivity(
     const { id, src, dest, body, time } = line;
     if (isClient(dest) || !(byNode.has(src) || byNode.has(dest))) return;
     const type = `${body.type ?? ''}`;
-    const mentions = tracer.listValues(line).filter(({ key }) => paths.has(key));
-    const listed = mentions.map(({ key }) => key);
+    const values = tracer.listValues(line);
+    const proven = new Set(values.filter(({ field }) => tracer.isProven(field)).map((v) => v.key));
+    for (const key of linksByNode.has(src) ? proven : []) {
+      const link = getOrAdd(linksByNode.get(src)!, dest, (): Link => ({ keys: new Set() }));
+      if (link.keys.has(key)) link.repeatedAt = time;
+      link.lastAt = time;
+      link.keys.add(key);
+    }
+    const listed = values.map(({ key }) => key).filter((key) => paths.has(key));
     const repliesTo = isReply(body) ? getRequestKey(src, body.in_reply_to) : undefined;
     if (byNode.has(dest)) inbound.set(id, { src, dest, type, listed, repliesTo });
     for (const activity of byNode.get(src) ?? []) {
-      if (activity.addedAt === undefined || dest === src) continue;
+      if ((activity.isOrigin && activity.addedAt === undefined) || dest === src) continue;
       activity.hasSent = true;
-      if (!mentions.some(({ key, field }) => key === activity.key && tracer.isProven(field)))
-        continue;
+      activity.hasListed ||= !repliesTo && listed.includes(activity.key);
+      if (!proven.has(activity.key)) continue;
       activity.types.add(type);
       activity.counts.set(dest, (activity.counts.get(dest) ?? 0) + 1);
       if (hasMsgId(body)) activity.requests.add(getRequestKey(dest, body.msg_id));
@@ -88,19 +106,19 @@ export function recordOriginActivity(
 }
 
 /**
- * States where an origin sent its value, when it last did, and the next message about the value.
+ * States where a node sent a value and, if a message was lost, what followed the last attempt.
  *
  * @param isTraced Whether the proven fields are known to be the only way for values to travel.
  * @param isOnlyHolder Whether no other node is known to have had the value.
  */
 export function describeOriginActivity(
-  { key, node, addedAt, hasSent, types, counts, last }: OriginActivity,
-  { isTraced, isOnlyHolder }: { isTraced: boolean; isOnlyHolder: boolean },
+  { key, node, isOrigin, addedAt, hasSent, types, counts, last }: OriginActivity,
+  { isTraced, isOnlyHolder, isLost }: Record<'isTraced' | 'isOnlyHolder' | 'isLost', boolean>,
   loadBeganAt: Nanoseconds,
 ): string | undefined {
-  if (addedAt === undefined || (hasSent && !isTraced)) return undefined;
+  if ((isOrigin ? addedAt === undefined : !last) || (hasSent && !isTraced)) return undefined;
   const formatTime = (time: Nanoseconds) => formatReportTime(toMicroseconds(time - loadBeganAt));
-  const added = `${node} got the value from a client at ${formatTime(addedAt)}`;
+  const added = `${node} got the value from a client at ${formatTime(addedAt ?? 0)}`;
   if (!last) return isOnlyHolder ? `${added}, and never sent it to another node` : undefined;
 
   const receivers = [...groupBy(counts.keys(), (dest) => counts.get(dest)!)].map(
@@ -110,10 +128,9 @@ export function describeOriginActivity(
   const formatDelivery = ({ type, src, at }: Delivery) =>
     `${JSON.stringify(type)} from ${isClient(src) ? 'a client' : src} at ${formatTime(at)}`;
   const { at, after } = last;
-  const sentences = [
-    `${added}, and sent it in ${typeList} messages: ${receivers.join('; ')}`,
-    `It never sent the value again after ${formatTime(at)}`,
-  ];
+  const sent = `${isOrigin ? `${added}, and` : node} sent it in ${typeList} messages: ${receivers.join('; ')}`;
+  if (!isLost) return sent;
+  const sentences = [sent, `It never sent the value again after ${formatTime(at)}`];
   if (after) {
     const relation = after.listed.includes(key) ? 'listed the value' : 'replied to one of them';
     sentences.push(`After that, ${formatDelivery(after)} ${relation}`);

@@ -50,8 +50,86 @@ function explainsDifference(facts: Facts, total: string): boolean {
   return getWrongReads(facts).some(({ result }) => expected - result === Number(total));
 }
 
+const getOwnTotal = ({ adds }: Facts, node: string) =>
+  getTotal(adds.filter((add) => add.node === node));
+/** Returns a message once for each of its deliveries. */
+const getReceived = ({ messages }: Facts, node: string, type: string) =>
+  messages.flatMap((message) =>
+    message.dest === node && message.body.type === type ? message.arrivals.map(() => message) : [],
+  );
+
 /** The statements about counters. */
 export const COUNTER_RULES: Rule[] = [
+  rule(
+    "Each node's final value equals the sum of the adds that clients sent to that node",
+    ({ facts }) =>
+      facts.finalReads.every(({ node, result }) => result === getOwnTotal(facts, node)),
+  ),
+  rule("Each node's final value equals the sum of the positive adds", ({ facts }) =>
+    facts.finalReads.every(
+      ({ result }) => result === getTotal(facts.adds.filter(({ input }) => input > 0)),
+    ),
+  ),
+  rule(
+    `Each node's final value equals its own adds plus the "(\\w+)" of every "(\\w+)" message that it received`,
+    ({ facts }, field, type) =>
+      facts.finalReads.every(
+        ({ node, result }) =>
+          result ===
+          getOwnTotal(facts, node) +
+            sum(getReceived(facts, node, type).map(({ body }) => body[field])),
+      ),
+  ),
+  rule(
+    "NODE received NUMBER that total NUMBER, but the other nodes had NUMBER adds that total NUMBER(?:\\. The network duplicated NUMBER and didn't deliver NUMBER of those to n\\d+, and didn't deliver NUMBER of its replies)?",
+    ({ facts, summary }, node, ...claim) => {
+      const [, field, type] = /plus the "(\w+)" of every "(\w+)"/.exec(summary)!;
+      const received = getReceived(facts, node, type!);
+      const others = facts.adds.filter((add) => add.node !== node);
+      const lost = facts.messages.filter(
+        ({ dest, arrivals }) => !isClient(dest) && arrivals.length === 0,
+      );
+      const actual = [
+        received.length,
+        sum(received.map(({ body }) => body[field!])),
+        others.length,
+        getTotal(others),
+        received.length - distinct(received).length,
+        lost.filter(({ dest, body }) => dest === node && body.type === type).length,
+        lost.filter(({ src, body }) => src === node && 'in_reply_to' in body).length,
+      ];
+      return actual.every((number, index) => number === Number(claim[index] ?? 0));
+    },
+  ),
+  rule(
+    `Each node's final value equals the sum of the "(\\w+)" that it last sent\\. NODE last sent NUMBER for NODE, but the adds at n\\d+ total NUMBER`,
+    ({ facts }, field, node, count, owner, total) => {
+      const getLast = (id: string) =>
+        facts.messages.findLast(({ src, body }) => src === id && body[field])!.body[field];
+      return (
+        facts.finalReads.every((read) => read.result === sum(Object.values(getLast(read.node)))) &&
+        String([getLast(node)[owner] ?? 0, getOwnTotal(facts, owner)]) === String([count, total]) &&
+        count !== total
+      );
+    },
+  ),
+  rule(
+    "NODE's adds totaled NUMBER at TIME\\. Then NODE sent it a count of NUMBER for n\\d+, and at TIME, n\\d+ sent that count as its own",
+    ({ facts }, node, total, since, sender, count, time) => {
+      const listings = facts.messages.filter(({ body }) =>
+        Object.values<any>(body).some((field) => field?.[node] === Number(count)),
+      );
+      const own = facts.adds.filter((add) => add.node === node);
+      return (
+        own.some(
+          (add, index) =>
+            isAbout(since, add.end) && getTotal(own.slice(0, index + 1)) === Number(total),
+        ) &&
+        listings.some(({ src, dest }) => src === sender && dest === node) &&
+        listings.some(({ src, sentAt }) => src === node && isAbout(time, sentAt))
+      );
+    },
+  ),
   rule(
     `(?:NODES|All NUMBER nodes|NUMBER of NUMBER final reads) returned a final value of NUMBER, but the expected sum is ${RANGES}`,
     ({ facts }, nodes, all, part, total, value, sums) => {

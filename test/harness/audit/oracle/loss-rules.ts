@@ -63,15 +63,11 @@ function findListings(facts: Facts, value: string, type: string, src: string, de
 
 /** Returns the last message that carried a value to a node, if it fits the description. */
 function findLastAttempt(facts: Facts, value: number, parts: string[]): Message | undefined {
-  const [src, dest, time, reason, attempts] = parts;
+  const [src, dest, time, reason] = parts;
   const carriers = getCarriers(facts, value, dest!);
   const last = carriers.at(-1);
   const isLast = last !== undefined && last.src === src && isAbout(time!, last.sentAt);
-  return isLast &&
-    isLost(last, facts, reason) &&
-    carriers.length === Number(attempts ?? carriers.length)
-    ? last
-    : undefined;
+  return isLast && isLost(last, facts, reason) ? last : undefined;
 }
 
 const ABSENCE = '(?:Value NUMBER never reached NODES|No read from NODES included value NUMBER)';
@@ -112,9 +108,9 @@ export const LOSS_RULES: Rule[] = [
         .some((at) => isAbout(time, at)),
   ),
   absenceRule(
-    `: the message that NODE sent to NODE at TIME ${DROP}(?:\\. It was the last of NUMBER attempts)?(?:\\. The link healed at TIME)?`,
-    (facts, value, _, src, dest, time, reason, attempts, healed) => {
-      const last = findLastAttempt(facts, value, [src, dest, time, reason, attempts]);
+    `: the message that NODE sent to NODE at TIME ${DROP}(?:\\. The link healed at TIME)?`,
+    (facts, value, _, src, dest, time, reason, healed) => {
+      const last = findLastAttempt(facts, value, [src, dest, time, reason]);
       if (!last || healed === undefined) return last !== undefined;
       // The partition can start while the message is in flight.
       const times = [last.sentAt, last.sentAt + facts.transcript.options.latency / 1000];

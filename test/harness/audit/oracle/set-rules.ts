@@ -1,5 +1,5 @@
 import { distinct, type Facts } from './facts.ts';
-import { isSameSet, rule, type Rule, toCount, toNodes, toSample } from './rule.ts';
+import { type Context, isSameSet, rule, type Rule, toCount, toNodes, toSample } from './rule.ts';
 import {
   getAdd,
   getKnownTime,
@@ -104,13 +104,19 @@ const FINDINGS: [string, string, (facts: Facts) => unknown[], typeof getLackingN
   ],
 ];
 
+/** Without a row of their own, the values that only some nodes miss count in the `lost` row. */
+function listInRow({ facts, summary }: Context, list: (facts: Facts) => unknown[]): unknown[] {
+  const isMerged = list === getLostValues && !/^ *not replicated {2}/m.test(summary);
+  return [...list(facts), ...(isMerged ? getHiddenValues(facts) : [])];
+}
+
 /** The statements of the set checker. */
 export const SET_RULES: Rule[] = [
   ...FINDINGS.map(([, problem, list, getNodes]) =>
-    rule(`${problem}((?: at [^:]+)?: [^.]+)`, ({ facts }, text) =>
+    rule(`${problem}((?: at [^:]+)?: [^.]+)`, (context, text) =>
       text.includes(' at ')
-        ? listsValues(text, list(facts), (value) => getNodes(facts, value))
-        : isSampleOf(text.slice(2), list(facts)),
+        ? listsValues(text, listInRow(context, list), (value) => getNodes(context.facts, value))
+        : isSampleOf(text.slice(2), listInRow(context, list)),
     ),
   ),
   rule('One read contained NUMBER copies of the value (\\S+?)', ({ facts }, count, text) =>

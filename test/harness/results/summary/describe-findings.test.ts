@@ -82,7 +82,7 @@ describe('the rows of missing values', () => {
     ]);
   });
 
-  it('omit the warning about values that are not replicated if others are lost', () => {
+  it('count the values that are not replicated in the row of the lost ones', () => {
     const hidden = new Suspicion('hidden', 'Values are not replicated.', true);
     hidden.add({ value: 9 });
     expect(getRows(hidden)).toHaveLength(1);
@@ -91,7 +91,18 @@ describe('the rows of missing values', () => {
         createLost(1, () => ({})),
         hidden,
       ),
-    ).toEqual(['Values are missing: 0']);
+    ).toEqual(['Values are missing: 0 and 1 more']);
+  });
+
+  it('count the other cases of a Kafka anomaly that gets one line', () => {
+    const unseen = new Suspicion('unseen', 'Messages were never polled.');
+    for (const message of [1, 2, 3]) unseen.add({ message }, `Message ${message} was never polled`);
+    expect(
+      getRows(
+        createLost(1, () => ({})),
+        unseen,
+      )[1],
+    ).toBe('Message 1 was never polled (and 2 more cases)');
   });
 
   it('omit the staleness, which does not cover lost values', () => {
