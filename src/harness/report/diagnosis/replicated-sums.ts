@@ -67,7 +67,7 @@ function describeDeltas({ finals, adds, sent, delivered }: Counter, wrong: strin
     const dropped = lost.filter(({ dest, body }) => dest === wrong && body.type === type).length;
     const replies = lost.filter(({ src, body }) => src === wrong && isReply(body)).length;
     const copies = inbound.length - new Set(inbound.map(({ id }) => id)).size;
-    const faults = ` The network duplicated ${copies} and didn't deliver ${dropped} of those to ${wrong}, and didn't deliver ${replies} of its replies.`;
+    const faults = ` The network duplicated ${copies} of them. It didn't deliver ${dropped} more, or ${replies} of ${wrong}'s replies.`;
     return [
       `Each node's final value equals its own adds plus the ${quote(field)} of every ${quote(type)} message that it received.`,
       `${wrong} received ${inbound.length} that total ${total(wrong, field)}, but the other nodes had ${others.length} adds that total ${sumAdds(others)}.${copies + dropped + replies > 0 ? faults : ''}`,

@@ -81,7 +81,7 @@ export const COUNTER_RULES: Rule[] = [
       ),
   ),
   rule(
-    "NODE received NUMBER that total NUMBER, but the other nodes had NUMBER adds that total NUMBER(?:\\. The network duplicated NUMBER and didn't deliver NUMBER of those to n\\d+, and didn't deliver NUMBER of its replies)?",
+    "NODE received NUMBER that total NUMBER, but the other nodes had NUMBER adds that total NUMBER(?:\\. The network duplicated NUMBER of them\\. It didn't deliver NUMBER more, or NUMBER of n\\d+'s replies)?",
     ({ facts, summary }, node, ...claim) => {
       const [, field, type] = /plus the "(\w+)" of every "(\w+)"/.exec(summary)!;
       const received = getReceived(facts, node, type!);
