@@ -249,12 +249,9 @@ function check(conditions: Conditions) {
   const hasManyGaps = writeIntervalMs === 1 && (conditions.reorders || conditions.loss > 0);
   const maxCopies = senders * (3 + (syncMs ?? 0) / (hasManyGaps ? repeatMs / 4 : repeatMs));
   expect(result.backlogCopies).toBeLessThanOrEqual(maxCopies);
-  // The busiest link carries a message for each write, and some for repairs. An eager node rests for
-  // 2 ms per peer after each message, and any other node sends at most one per 10 ms.
-  const hasEagerNode =
-    conditions.isService && range(nodeCount).some((node) => (stalenessMs[node] ?? 600) <= 600);
-  const restMs = hasEagerNode ? Math.min(2 * (nodeCount - 1), 10) : 10;
-  const writesPerSecond = Math.min((1000 * writers.length) / writeIntervalMs, 1000 / restMs);
+  // The busiest link carries a message for each write, and some for repairs. A node sends at most one
+  // per 10 ms.
+  const writesPerSecond = Math.min((1000 * writers.length) / writeIntervalMs, 100);
   expect(result.messagesPerSecond).toBeLessThanOrEqual(10 + 1.2 * writesPerSecond);
   // Only a loss repeats a write, unless it takes long to reach the peer's disk. Then each overdue
   // acknowledgment does, until a hung disk makes its node ignore gossip after 7.2 s.
@@ -263,9 +260,7 @@ function check(conditions: Conditions) {
   const untilStoredMs =
     queuedBytes / (125 * megabitsPerSecond) + (hung === undefined ? (syncMs ?? 0) : 7200);
   const repeats = isFast ? 0 : untilStoredMs / (1.1 * Math.min(600, ...stalenessMs));
-  // An eager node's messages are close enough to overtake each other, which looks like a loss.
-  const hasGaps = conditions.loss > 0 || (conditions.reorders && hasEagerNode);
-  expect(result.largeWriteCopies).toBeLessThanOrEqual((hasGaps ? 8 : 3) + repeats);
+  expect(result.largeWriteCopies).toBeLessThanOrEqual((conditions.loss > 0 ? 8 : 3) + repeats);
   return result;
 }
 

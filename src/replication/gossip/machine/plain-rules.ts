@@ -21,7 +21,7 @@ export const plainRules: ValueRules = {
   estimateGrowth: ({ latestLog }, entry) => estimateEntry(latestLog as EntryLog<any>, entry),
   start: doNothing,
   prepareWrite: ({ latestLog }) => latestLog,
-  checkMessage: doNothing,
+  checkRanges: doNothing,
   getStatus: doNothing,
   loadState: doNothing,
   recordLog: () => true,

@@ -27,11 +27,15 @@ export function checkOwnClock(context: MapContext, enqueue: Enqueue): void {
 }
 
 /** Warns once for each writer whose entry, or write in a state, is more than a lifetime in the future. */
-export function checkPeerClocks(context: MapContext, { body }: Incoming, enqueue: Enqueue): void {
+export function checkPeerClocks(
+  context: MapContext,
+  news: Incoming['body']['news'],
+  enqueue: Enqueue,
+): void {
   const { expiryClock, skewedOrigins = [] } = context.map;
-  if (!expiryClock || !body.news) return;
+  if (!expiryClock || !news) return;
   const [nowMs, maxErrorMs] = [expiryClock(), getMaxErrorMs(context)];
-  for (const entry of body.news.flatMap(({ values, mapState }) => mapState?.entries ?? values)) {
+  for (const entry of news.flatMap(({ values, mapState }) => mapState?.entries ?? values)) {
     // The entries of a state aren't validated until the state is complete.
     const { time, by } = Object(entry) as MapEntry;
     const aheadMs = time / TICKS_PER_MS - nowMs;

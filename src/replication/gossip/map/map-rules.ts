@@ -25,7 +25,7 @@ export const mapRules: ValueRules<MapContext> = {
   estimateGrowth: estimateMapGrowth,
   start: eraseRestoredHistory,
   prepareWrite: ({ latestLog, now, wallClock = now }) => raiseToClock(latestLog, wallClock),
-  checkMessage: checkPeerClocks,
+  checkRanges: checkPeerClocks,
   getStatus: getMapStatus,
   loadState(context, streamed) {
     const state = parseStreamedState(streamed);
