@@ -2,20 +2,20 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { jetstreamManager } from '@nats-io/jetstream';
-import { connect } from '@nats-io/transport-node';
+import { connect, headers as createHeaders } from '@nats-io/transport-node';
 import { serve } from 'maelstate/service';
 import { streamServices } from '../service/gossip/stream-services.ts';
 import { describeOnNats, NatsServer } from '../support/nats/nats-server.ts';
 
 /** Each character is a byte, because a part can end within a character. */
-type Messages = [subject: string, bytes: string][];
+type Messages = [subject: string, bytes: string, chunk?: string][];
 
 const readFixture = (format: number) =>
   readFileSync(join(import.meta.dirname, `fixtures/stream-${format}/messages.ndjson`), 'utf8')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
-    .map(([subject, base64]) => [subject, atob(base64)]) as Messages;
+    .map(([subject, base64, chunk]) => [subject, atob(base64), chunk]) as Messages;
 
 /** Starts the services on streams that hold some messages, and returns their data. */
 async function load(messages: Messages) {
@@ -27,8 +27,11 @@ async function load(messages: Messages) {
       const subjects = [`maelstate.default-${key}.all.stored.>`];
       await manager.streams.add({ name: `maelstate-default-${key}`, subjects });
     }
-    for (const [subject, bytes] of messages)
-      await manager.jetstream().publish(subject, Buffer.from(bytes, 'latin1'));
+    for (const [subject, bytes, chunk] of messages) {
+      const headers = createHeaders();
+      if (chunk) headers.set('Maelstate-Part', chunk);
+      await manager.jetstream().publish(subject, Buffer.from(bytes, 'latin1'), { headers });
+    }
     const group = await serve(streamServices, { nats: server.url, nodes: ['n0'], log() {} });
     const data = [await group.map.entries(), await group.set.read(), await group.counter.read()];
     await group.close();
@@ -40,7 +43,7 @@ async function load(messages: Messages) {
 }
 
 describeOnNats('the JetStream stream of a gossip service', () => {
-  test.each([1, 2])('opens whole in format %i', async (format) => {
+  test.each([1, 2, 3])('opens whole in format %i', async (format) => {
     const large = 'é'.repeat(600);
     const keys = Object.entries({ batched: 'b', copied: 'c', kept: 'new', large });
     const items = ['batched', 'copied', 'first', large];
@@ -50,7 +53,7 @@ describeOnNats('the JetStream stream of a gossip service', () => {
   test('is rejected in a newer format', async () => {
     const newer = readFixture(2).map(([subject, text]) => [
       subject,
-      text.replace('"format":2', '"format":3'),
+      text.replace('"format":2', '"format":4'),
     ]);
     await expect(load(newer as Messages)).rejects.toThrow('needs a newer release');
   });

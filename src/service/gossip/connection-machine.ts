@@ -36,6 +36,8 @@ interface ConnectionInput extends Member {
   hasStarted(): boolean;
   /** @throws NodeConflictError if another process runs with the node's ID. */
   claimId(signal: AbortSignal): Promise<void>;
+  /** Called when a ping is late, and when the link no longer counts as slow. */
+  setLinkSpeed(isFast: boolean): void;
 }
 
 interface ConnectionContext extends ConnectionInput {
@@ -160,10 +162,11 @@ export const connectionMachine = setup({
       enqueue(() => context.wire.resubscribe(context.deniedSubjects));
       enqueue.assign({ deniedSubjects: [] });
     }),
-    countPing: assign(({ context }, pendingPings: number) => {
+    countPing: enqueueActions(({ context, enqueue }, pendingPings: number) => {
       const promptPings = pendingPings === 1 ? context.promptPings + 1 : 0;
       const isFast = promptPings === PINGS_UNTIL_FAST;
-      return { promptPings, ...(isFast && { maxMissedPings: MAX_MISSED_PINGS }) };
+      enqueue.assign({ promptPings, ...(isFast && { maxMissedPings: MAX_MISSED_PINGS }) });
+      if (isFast || promptPings === 0) enqueue(() => context.setLinkSpeed(isFast));
     }),
     // A response can be queued behind a large message, which the next connection would get again.
     allowMoreMissedPings: assign(({ context }) => ({

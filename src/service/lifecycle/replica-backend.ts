@@ -94,7 +94,8 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
     void logClusterEvents(this.wire, getReport, options.log, formatReadyMessage);
   }
 
-  deliver(message: unknown, onReply?: (reply: Body) => void): void {
+  /** @param call Set for a call of the application, which has no timeout and is never dropped. */
+  deliver(message: unknown, onReply?: (reply: Body) => void, call?: { isRead: boolean }): void {
     const { node, context } = this;
     if (!node) throw new RpcError('temporarily-unavailable', 'This node is still starting');
     if (context.hasStopped()) throw createStoppedError();
@@ -103,14 +104,14 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
       const { type } = body; // Capture only the type, so that the body can be garbage collected.
       node.expectReply(message as Message, (reply, since) => {
         context.requestMetrics.recordResponse(type, reply, since);
-        const held = this.holdReply?.();
+        const held = call?.isRead ? undefined : this.holdReply?.();
         if (!held) onReply?.(reply);
         else if (onReply) void held.then(() => onReply(reply));
         else void held.then(() => node.send({ src: context.id, dest: dest!, body: reply }));
         return onReply !== undefined || held !== undefined;
       });
     }
-    node.receive(message);
+    node.receive(message, call !== undefined);
   }
 
   async release(): Promise<void> {

@@ -15,8 +15,13 @@ export interface MessageChunk {
  * chunks.
  */
 export class MessageChunker {
-  readonly #sender = randomUUID();
+  readonly #sender: string;
   readonly #partialMessages = new Map<string, Uint8Array[]>();
+
+  /** @param sender Tells the chunks of this object from all others. It has no spaces. */
+  constructor(sender: string = randomUUID()) {
+    this.#sender = sender;
+  }
 
   /** Splits a message into chunks of at most `size` bytes. */
   split(message: Uint8Array, size: number): MessageChunk[] {

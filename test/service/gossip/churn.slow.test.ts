@@ -22,9 +22,6 @@ function generateSteps(types: Step['type'][]) {
     .map(([order, rest]) => order.map((type, index) => ({ type, ...rest[index]! })));
 }
 
-const EAGER_STALENESS = 600;
-const ROUND_STALENESS = 700;
-
 const count = runs(3, 48);
 const samples = FAULTS.map((faults) =>
   fc.sample(generateSteps([...JOINS, ...STOPS, ...faults]), { numRuns: count, unbiased: true }),
@@ -35,7 +32,7 @@ const scenarios = Array.from({ length: count }, (_, index) => ({
   index,
   isOpen: index % 2 === 0,
   hasDroppedHistory: index % 4 < 2,
-  staleness: index % 5 < 2 ? ROUND_STALENESS : EAGER_STALENESS,
+  staleness: index % 5 < 2 ? 700 : 600,
   steps: samples[index % FAULTS.length]![index]!,
 }));
 
@@ -59,7 +56,7 @@ describeOnNats('a gossip service without disks', () => {
     const { problems } = await Churn.run({
       isOpen: true,
       hasDroppedHistory: false,
-      staleness: ROUND_STALENESS,
+      staleness: 700,
       steps: [stop, stop],
       skipsClose: true,
     });

@@ -1,5 +1,8 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { counter, defineReplicated, request, RpcError } from 'maelstate/gossip';
+import { counter, defineReplicated, request, RpcError, sharedCounters } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 
 /** Starts a service whose request `check` fails with the given error until `add` is called. */
@@ -30,4 +33,28 @@ test('a call after close() is rejected without retries', async () => {
   const service = await start('abort', Infinity);
   await service.close();
   await expect(service.add()).rejects.toMatchObject({ reason: 'temporarily-unavailable' });
+});
+
+test.each([false, true])('a call sees the writes called before it (disk: %s)', async (hasDisk) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'local-calls-'));
+  const counts = await serve(sharedCounters(), { ...(hasDisk && { dataDir }), log() {} });
+  const reads = Array.from({ length: 250 }, (_, index) => {
+    void counts.add('key');
+    if (index % 3 === 0) counts.add(7 as never).catch(() => {}); // The node rejects this at once.
+    return counts.get('key');
+  });
+  const stale = (await Promise.all(reads)).filter((count, index) => count <= index);
+  await counts.close();
+  rmSync(dataDir, { recursive: true });
+  expect(stale).toEqual([]);
+});
+
+test('a write that waits for its disk has no timeout', async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'local-calls-'));
+  const counts = await serve(sharedCounters(), { dataDir, timeoutMs: 1, log() {} });
+  const added = counts.add('key');
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+  expect(await added).toBe(1);
+  await counts.close();
+  rmSync(dataDir, { recursive: true });
 });

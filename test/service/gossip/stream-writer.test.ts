@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { headers as createHeaders } from '@nats-io/transport-node';
 import {
   mergeMapState,
@@ -8,6 +8,7 @@ import { covers } from '../../../src/replication/gossip/crdts/replicated-log.ts'
 import {
   lastWriterWins,
   type MapLog,
+  raiseToClock,
 } from '../../../src/replication/gossip/crdts/replicated-values.ts';
 import { createLogExport } from '../../../src/replication/gossip/storage/log-export.ts';
 import { JetStream } from '../../../src/service/gossip/stream/jetstream.ts';
@@ -16,14 +17,15 @@ import { StreamWriter } from '../../../src/service/gossip/stream/stream-writer.t
 import { runs } from '../../support/runs.ts';
 import { createRandom } from './simulation/random.ts';
 import { SimulatedJetStream } from './simulation/simulated-jetstream.ts';
+import { encodeCopy, getCopySubject } from '../../../src/service/gossip/stream/format.ts';
 
 const map = lastWriterWins<string>();
 
 /** Returns the node, reader, and writer of a new process. */
 function connect(server: SimulatedJetStream, request: Function, maxPayload = 1600) {
-  const publish = (subject: string, text: string) => server.handle(subject, '', Buffer.from(text));
   const connection = { request, info: { jetstream: true, max_payload: maxPayload } };
-  const stream = new JetStream({ cluster: 'test', connection, publish, createHeaders } as any);
+  const wire = { cluster: 'test', connection, createHeaders } as any;
+  const stream = new JetStream(wire);
   const node = {
     log: map.nothing as MapLog,
     owner: { kind: 'map', valueType: 'map' },
@@ -35,7 +37,17 @@ function connect(server: SimulatedJetStream, request: Function, maxPayload = 160
         : node.log.merge(ranges)),
   };
   const reader = new StreamReader(stream, node);
-  return { node, reader, writer: new StreamWriter(stream, node, reader) };
+  /** Publishes a copy, and calls `pause` between its pieces. */
+  async function post(range: any, pause = async () => {}) {
+    const { name, chunks } = encodeCopy(node.owner, range, wire);
+    for (const chunk of chunks) {
+      const [header, data] =
+        'header' in chunk ? [`Maelstate-Part: ${chunk.header}`, chunk.data] : ['', chunk];
+      server.handle(getCopySubject('test', 'stored', name), header, Buffer.from(data));
+      await pause();
+    }
+  }
+  return { node, reader, post, writer: new StreamWriter(stream, node, reader) };
 }
 
 /** Runs processes that append, post, compact, delete, and fail, with their requests in a random order. */
@@ -76,7 +88,7 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
 
   async function work(name: string): Promise<void> {
     for (let life = 0; life < 3; life++) {
-      const [{ node, reader, writer }, origin] = [createProcess(1 / 100), `${name}:${life}`];
+      const [{ node, reader, writer, post }, origin] = [createProcess(1 / 100), `${name}:${life}`];
       for (let upTo = 1; upTo <= 8; upTo++) {
         const isLarge = random.chance(0.07);
         const change = { [`${origin}/${upTo}`]: 'x'.repeat(isLarge ? 1200 : 20) };
@@ -85,8 +97,8 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
         node.log = node.log.merge([range]);
         if (random.chance(0.1)) node.log = node.log.dropThrough(node.log.version());
         if (reader.view && random.chance(0.5)) {
-          writer.post(range);
-          if (!isLarge && (stored[origin] ?? 0) === upTo - 1) stored[origin] = upTo;
+          await post(range);
+          if ((stored[origin] ?? 0) === upTo - 1) stored[origin] = upTo;
           continue;
         }
         try {
@@ -94,7 +106,7 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
           await writer.append();
           stored[origin] = upTo;
           if (random.chance(0.3)) await writer.compact(() => true);
-          await writer.deleteReplaced(random.pick([0, Infinity]));
+          await writer.purgeReplaced();
         } catch (error) {
           if ((error as Error).message !== 'timeout') throw error;
         }
@@ -122,7 +134,7 @@ test('a stream loses entries if the server accepts every checkpoint', async () =
   await expect(runAll()).rejects.toThrow(/lacks stored entries|is damaged/);
 });
 
-test("a stream doesn't grow if each write needs a checkpoint, however slow deletions are", async () => {
+test("a stream doesn't grow if each write needs a checkpoint", async () => {
   const server = new SimulatedJetStream('working');
   server.messages = [];
   const { node, reader, writer } = connect(server, async (subject: string, data: Buffer) => {
@@ -134,7 +146,6 @@ test("a stream doesn't grow if each write needs a checkpoint, however slow delet
     const entry = map.entryOf(node.log, { key: 'x'.repeat(24_000) }, 'a:0')!;
     node.log = node.log.merge([{ origin: 'a:0', upTo, values: [entry] }]);
     await writer.append();
-    await writer.deleteReplaced(0);
   }
   expect(server.messages.length).toBeLessThan(40);
 });
@@ -146,17 +157,62 @@ test("a map's checkpoint is due after 15,000 entries, even if the writer hasn't 
     const body = server.handle(subject, '', Buffer.from(data));
     return { json: () => body };
   };
-  const { node, reader, writer } = connect(server, request, 1e6);
+  const { node, reader, writer, post } = connect(server, request, 1e6);
   await reader.read();
   async function write(count: number) {
     const entry = map.entryOf(node.log, { key: 'value' }, 'a:0')!;
     const range = { origin: 'a:0', upTo: node.log.size + count, values: Array(count).fill(entry) };
     node.log = node.log.merge([range]);
-    writer.post(range);
+    await post(range);
     await writer.append();
     return writer.isCheckpointDue(true);
   }
   expect([await write(15_000), await write(1)]).toEqual([false, true]);
   await writer.compact(() => true);
   expect(await write(1)).toBe(false);
+});
+
+function startServer() {
+  const server = new SimulatedJetStream('working');
+  server.messages = [];
+  const request = async (subject: string, data: Buffer, { headers }: any) => {
+    const body = server.handle(subject, String(headers ?? ''), Buffer.from(data));
+    return { json: () => body };
+  };
+  return { server, request };
+}
+
+test('a checkpoint between the pieces of a large write replaces none of them', async () => {
+  const { server, request } = startServer();
+  const [{ post }, hub, heir] = [1, 2, 3].map(() => connect(server, request));
+  const values = [map.entryOf(map.nothing, { key: 'x'.repeat(3000) }, 'a:0')!];
+  await post({ origin: 'a:0', upTo: 1, values }, async () => {
+    await hub.writer.compact(() => hub.node.log.size === 0);
+    await hub.writer.purgeReplaced();
+  });
+  await heir.reader.read();
+  expect([server.checkpoints.accepted, heir.node.log.size]).toEqual([3, 1]);
+});
+
+test('an old value gets one erasure, even if checkpoints without filler have replaced it', async () => {
+  const { server, request } = startServer();
+  const { node, reader, writer } = connect(server, request, 1e6);
+  const entry = map.entryOf(raiseToClock(node.log, Date.now), { key: 'secret' }, 'a:0')!;
+  node.log = node.log.merge([{ origin: 'a:0', upTo: 1, values: [entry] }]);
+  await reader.read();
+  await writer.append();
+  const countFiller = () =>
+    server.messages!.filter(({ subject }) => subject.endsWith('filler')).length;
+  await writer.compact(() => true);
+  await writer.purgeReplaced();
+  expect([countFiller(), writer.isCheckpointDue(true)]).toEqual([0, false]);
+
+  expect(reader.view!.staleAt).toBeLessThanOrEqual(Date.now());
+  const clock = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
+  expect(writer.isCheckpointDue(true)).toBe(true);
+  await writer.compact(() => true);
+  clock.mockRestore();
+  expect([countFiller(), reader.view!.staleAt]).toEqual([17, Infinity]);
+  await writer.purgeReplaced();
+  expect(countFiller()).toBe(0);
 });

@@ -10,13 +10,18 @@ import type { Json } from '../../../node/wire/message.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { EntryRange } from '../../../replication/gossip/crdts/replicated-log.ts';
 import type { StoredWeights } from '../../../replication/gossip/crdts/weights.ts';
+import { MessageChunker } from '../../../transport/nats/message-chunker.ts';
+import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 
 /*
  * The messages of a stream, by subject:
  *
  * - `entries`: a `Batch`.
- * - `copies.ORIGIN`: a `Batch` with the latest writes of a process that has no peer. A later message on
- *   `entries` usually repeats them, so that a start doesn't need a request for each write.
+ * - `copies.ORIGIN`: a `Batch` with one range, which its writer has published to all peers. A later message
+ *   on `entries` usually repeats it, so that a start doesn't need a request for each write.
+ * - `copies.ORIGIN.pieces`: the chunks of such a `Batch` that is too large for one message. The sender in
+ *   their header is `ORIGIN@N`, where N is the range's `upTo`. Only these batches have format 3.
+ * - `filler`: bytes that make the server start a new file.
  * - `parts.ID`: lines of JSON, cut at any byte. The first line is the checkpoint's version vector. Each
  *   other line is a `RegisterBlock` of a map's state, or else a range. An exact number is a prefixed string.
  *   Format 1 has an entry for each key instead of the blocks, and writes an exact number as a number.
@@ -24,7 +29,13 @@ import type { StoredWeights } from '../../../replication/gossip/crdts/weights.ts
  */
 
 /** Raise this, and add a fixture, if a reader of the current format would misread a message. */
-export const STREAM_FORMAT = 2;
+export const STREAM_FORMAT = 3;
+
+/** The format of the messages that the last release reads too. */
+const SHARED_FORMAT = 2;
+
+/** A response has the message as Base64, so a message also stays below half of `max_payload`. */
+const MAX_MESSAGE_BYTES = 512 * 1024;
 
 /** The service whose data a stream holds. */
 export interface Owner {
@@ -46,23 +57,53 @@ export interface Checkpoint extends Header {
   /** The checkpoint replaces every message up to this one. */
   through: number;
   parts: { id: string; first: number; count: number; bytes: number };
+  /**
+   * Since when the server's files may hold a value that no read can return, or `null` if they have none.
+   * The last release omits this.
+   */
+  staleAt?: number | null;
   /** Set if the parts hold a map's state. `nextExpiryMs` is `null` if no key expires. */
   map?: (StoredWeights & { nextExpiryMs: number | null }) | undefined;
 }
 
 export function encodeMessage(owner: Owner, fields: object): string {
-  const header: Header = { format: STREAM_FORMAT, ...owner, at: wallClock() };
+  const header: Header = { format: SHARED_FORMAT, ...owner, at: wallClock() };
   return stringifyExact(Object.assign(header, fields));
 }
+
+export function getMaxBytes({ connection }: NatsTransport): number {
+  return Math.min(MAX_MESSAGE_BYTES, Math.floor((connection.info?.max_payload ?? Infinity) / 2));
+}
+
+/** Peers subscribe to both kinds of copies, and a stream captures only the `stored` ones. */
+export const getCopySubject = (cluster: string, kind: 'stored' | 'live' | '*', name: string) =>
+  `maelstate.${cluster}.all.${kind}.copies.${name}`;
+
+/** Returns the subject of the copies for one peer, each of which is a range. */
+export const getPeerCopySubject = (cluster: string, id: string) =>
+  `maelstate.${cluster}.${id}.copies`;
+
+/** Returns the messages that publish a range, and the end of their subject. */
+export function encodeCopy(owner: Owner, range: EntryRange, wire: NatsTransport) {
+  const { origin, upTo } = range;
+  const data = Buffer.from(encodeMessage(owner, { ranges: [range] }));
+  if (data.length <= getMaxBytes(wire)) return { name: origin, chunks: [data] };
+  const large = Buffer.from(encodeMessage(owner, { format: STREAM_FORMAT, ranges: [range] }));
+  const chunks = new MessageChunker(`${origin}@${upTo}`).split(large, getMaxBytes(wire));
+  return { name: `${origin}.pieces`, chunks };
+}
+
+export const isReadable = (owner: Owner, { format, kind, valueType }: Header): boolean =>
+  format <= STREAM_FORMAT && kind === owner.kind && valueType === owner.valueType;
 
 /** @throws UsageError if the message is from another service or a newer release. */
 export function decodeMessage<T extends Header>(owner: Owner, stream: string, data: Buffer): T {
   const message = parseJson(data.toString()) as unknown as T;
+  if (isReadable(owner, message)) return message;
   if (!(message.format <= STREAM_FORMAT))
     throw new UsageError(
       `The JetStream stream ${stream} has format ${message.format}, which needs a newer release of maelstate.`,
     );
-  if (message.kind === owner.kind && message.valueType === owner.valueType) return message;
   throw new UsageError(
     `The JetStream stream ${stream} holds the ${message.valueType} "${message.kind}", not the ${owner.valueType} "${owner.kind}". Use another cluster name, or delete that data with: nats stream rm ${stream}`,
   );

@@ -1,13 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { ApiError, PubAck, StreamConfig, StreamInfo } from '@nats-io/jetstream';
-import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
+import { CHUNK_HEADER, type NatsTransport } from '../../../transport/nats/nats-transport.ts';
+import { getMaxBytes } from './format.ts';
 
 /** The first timeout of a request. It doubles after each miss, because a large message may need longer. */
 const MIN_TIMEOUT_MS = 2000;
 const MAX_TIMEOUT_MS = 16_000;
-
-/** A response has the message as Base64, so a message also stays below half of `max_payload`. */
-const MAX_MESSAGE_BYTES = 512 * 1024;
 
 /** The fewest replicas with which a stream outlasts the loss of a server. */
 const REPLICAS = 3;
@@ -21,11 +19,15 @@ const WRONG_LAST_SEQUENCE = new Set([10_071, 10_164]);
 /** The server has no JetStream, or this user may not use it. */
 export class NoJetStreamError extends Error {}
 
-type GetResponse = { message: { seq: number; data?: string } };
+type GetResponse = { message: { seq: number; data?: string; hdrs?: string } };
+
+const CHUNK_HEADER_LINE = new RegExp(`^${CHUNK_HEADER}: *(.*)`, 'm');
 
 export interface StoredMessage {
   seq: number;
   data: Buffer;
+  /** The header of a `MessageChunk`, or an empty string. */
+  header: string;
 }
 
 export interface StreamState {
@@ -34,8 +36,8 @@ export interface StreamState {
   first: number;
   last: number;
   bytes: number;
-  /** The origins that have messages on `copies.ORIGIN`. */
-  copyOrigins: string[];
+  /** The names of the subjects `copies.NAME` that have messages. */
+  copyNames: string[];
   /** The stream's settings, if it has only one replica although JetStream is clustered. */
   unreplicated: StreamConfig | undefined;
 }
@@ -68,8 +70,7 @@ export class JetStream {
   }
 
   get maxBytes(): number {
-    const { max_payload: limit = Infinity } = this.#wire.connection.info ?? {};
-    return Math.min(MAX_MESSAGE_BYTES, Math.floor(limit / 2));
+    return getMaxBytes(this.#wire);
   }
 
   /**
@@ -80,7 +81,7 @@ export class JetStream {
   async inspect(): Promise<StreamState | undefined> {
     const copies = `${this.#prefix}copies.`;
     const { error, created, config, state, cluster } = await this.#call<StreamInfo>('INFO', {
-      subjects_filter: `${copies}*`,
+      subjects_filter: `${copies}>`,
     }).catch(this.#explain);
     if (error?.err_code === NO_STREAM) return undefined;
     if (error?.err_code === NOT_ENABLED_FOR_ACCOUNT)
@@ -93,7 +94,7 @@ export class JetStream {
       first: Math.max(1, state.first_seq),
       last: state.last_seq,
       bytes: state.bytes,
-      copyOrigins: Object.keys(state.subjects ?? {}).map((subject) => subject.slice(copies.length)),
+      copyNames: Object.keys(state.subjects ?? {}).map((subject) => subject.slice(copies.length)),
       unreplicated: cluster?.name && config.num_replicas === 1 ? config : undefined,
     };
   }
@@ -131,11 +132,6 @@ export class JetStream {
     return error ? undefined : seq;
   }
 
-  /** Publishes without asking for a response. */
-  post(subject: string, text: string): void {
-    this.#wire.publish(this.#prefix + subject, text);
-  }
-
   getLast(subject: string): Promise<StoredMessage | undefined> {
     return this.#get({ last_by_subj: this.#prefix + subject });
   }
@@ -145,9 +141,20 @@ export class JetStream {
     return this.#get({ seq: after + 1, next_by_subj: this.#prefix + subject });
   }
 
-  /** Deletes one message, because a purge can leave its bytes in the server's file. */
-  async delete(seq: number, overwrites: boolean): Promise<void> {
-    const { error } = await this.#call('MSG.DELETE', { seq, no_erase: !overwrites });
+  /** Deletes the messages through `seq`. The file that has the next message can keep their bytes. */
+  async purge(seq: number): Promise<void> {
+    const { error } = await this.#call('PURGE', { seq: seq + 1 }).catch((reason: unknown) => {
+      if (!hasName(reason, 'PermissionViolationError')) throw reason;
+      throw new Error(
+        `this NATS user needs permission to publish to $JS.API.STREAM.PURGE.${this.name}`,
+      );
+    });
+    if (error) throw new Error(error.description);
+  }
+
+  /** Deletes one message without overwriting it, for which a current server rewrites megabytes. */
+  async delete(seq: number): Promise<void> {
+    const { error } = await this.#call('MSG.DELETE', { seq, no_erase: true });
     // Another process may have been faster.
     if (error && (await this.#get({ seq }))) throw new Error(error.description);
   }
@@ -156,7 +163,9 @@ export class JetStream {
     const { error, message } = await this.#call<GetResponse>('MSG.GET', query);
     if (error?.err_code === NO_MESSAGE) return undefined;
     if (error) throw new Error(error.description);
-    return { seq: message.seq, data: Buffer.from(message.data ?? '', 'base64') };
+    const [, header = ''] =
+      CHUNK_HEADER_LINE.exec(Buffer.from(message.hdrs ?? '', 'base64').toString()) ?? [];
+    return { seq: message.seq, data: Buffer.from(message.data ?? '', 'base64'), header };
   }
 
   #call<T = object>(operation: string, body: object) {

@@ -3,10 +3,10 @@ import type { Log } from '../../../node/api/log.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import { NoJetStreamError } from './jetstream.ts';
 
-/** A hub appends this often. It is about the age of the writes that a crash of all processes loses. */
+/** A hub appends this often. Its batches fill gaps, and spare a start one request for each write. */
 export const APPEND_INTERVAL_MS = 250;
 
-/** How often each process reads the stream. It then appends what the hub has failed to append. */
+/** How often the hub reads the stream. A follower does so only while the stream may lack entries, and then appends what the hub has failed to append. */
 export const READ_INTERVAL_MS = 5000;
 
 /** The first delay after a failure. It doubles up to `READ_INTERVAL_MS`. */
@@ -23,7 +23,6 @@ export interface StreamSteps {
   /** Whether the process has a disk and knows of no stream, so that a failure is of no consequence. */
   isIndifferent(): boolean;
   isMissing(): boolean;
-  hasReplacedMessages(): boolean;
   read(): Promise<void>;
   create(): Promise<void>;
   write(): Promise<void>;
@@ -68,7 +67,8 @@ export const streamMachine = setup({
   },
   delays: {
     appendInterval: APPEND_INTERVAL_MS,
-    readInterval: ({ context }) => context.readAt + READ_INTERVAL_MS - performance.now(),
+    readInterval: ({ context }) =>
+      Math.max(0, context.readAt + READ_INTERVAL_MS - performance.now()),
     retryDelay: ({ context: { problem, failures } }) =>
       problem instanceof NoJetStreamError
         ? UNAVAILABLE_RETRY_MS
@@ -79,7 +79,6 @@ export const streamMachine = setup({
     isStreamMissing: ({ context }) => context.steps.isMissing(),
     isReadDue: ({ context }) => performance.now() >= context.readAt + READ_INTERVAL_MS,
     isReadRequested: ({ context }) => context.readAt === -Infinity,
-    hasReplacedMessages: ({ context }) => context.steps.hasReplacedMessages(),
   },
   actions: {
     requestRead: assign({ readAt: -Infinity }),
@@ -138,8 +137,6 @@ export const streamMachine = setup({
       always: [
         { guard: 'isReadDue', target: 'due' },
         { guard: not('isConnected'), target: 'disconnected' },
-        // Deleting them takes the place of the wait between two appends.
-        { guard: 'hasReplacedMessages', target: 'writing' },
       ],
       invoke: { src: 'waitForEntries', input, onDone: 'collecting', onError: {} },
       after: { readInterval: 'due' },

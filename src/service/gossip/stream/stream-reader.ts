@@ -15,6 +15,8 @@ import {
   type Owner,
 } from './format.ts';
 import type { JetStream, StoredMessage, StreamState } from './jetstream.ts';
+import { MAX_HISTORY_MS } from '../../../replication/gossip/map/map-storage.ts';
+import { MessageChunker } from '../../../transport/nats/message-chunker.ts';
 
 export const MAX_CONCURRENT_REQUESTS = 8;
 
@@ -45,6 +47,8 @@ export interface View {
   checkpointVersion?: VersionVector | undefined;
   /** The cost of reading the messages after the checkpoint. */
   tailBytes: number;
+  /** Whether a writer was publishing the pieces of a batch at `position`. The node can't merge those yet. */
+  isInsideBatch?: boolean;
   /** Since when the stream may hold a value that no read can return. */
   staleAt: number;
 }
@@ -137,7 +141,9 @@ export class StreamReader {
       const ranges = items as EntryRange[];
       this.#node.merge(map ? { state: { ...map, version: version!, items } } : { ranges });
     }
-    const staleAt = map?.nextExpiryMs ?? Infinity;
+    // The last release overwrites the messages that it deletes, but this process may purge them first.
+    const { staleAt: purgedAt = checkpoint.at - MAX_HISTORY_MS } = checkpoint;
+    const staleAt = Math.min(purgedAt ?? Infinity, map?.nextExpiryMs ?? Infinity);
     return {
       ...empty,
       checkpoint,
@@ -157,7 +163,18 @@ export class StreamReader {
       this.addToTail(view, ranges, messages[index]!.data.length);
     }
     this.#node.merge({ ranges: batches.flat() });
-    for (const origin of state.copyOrigins) await this.#readCopies(origin, position);
+    view.isInsideBatch = false;
+    for (const origin of new Set(state.copyNames.map((name) => name.split('.', 1)[0]!))) {
+      const large = state.copyNames.includes(`${origin}.pieces`)
+        ? await this.#readPieces(origin, view)
+        : [];
+      const ranges = [...large, ...(await this.#readCopies(origin, position))];
+      // The stream misses publishes while it is full or has no leader, and their writer may be gone.
+      this.#node.merge({
+        ranges: ranges.toSorted((a, b) => a.upTo - b.upTo),
+        copiesAfterGaps: true,
+      });
+    }
     view.position = Math.max(position, state.last);
     // Copies and the parts of a failed checkpoint hold values too.
     if (view.position > (checkpoint ? checkpoint.through + checkpoint.parts.count + 1 : 0))
@@ -165,10 +182,10 @@ export class StreamReader {
   }
 
   /** Reads an origin's copies backward, because the batches repeat all but the last ones. */
-  async #readCopies(origin: string, position: number): Promise<void> {
+  async #readCopies(origin: string, position: number): Promise<EntryRange[]> {
     const subject = `copies.${origin}`;
     const last = await this.#stream.getLast(subject);
-    if (!last) return;
+    if (!last) return [];
     const toRanges = (message: StoredMessage) => this.#decode<Batch>(message).ranges;
     const ranges = toRanges(last);
     for (let end = last.seq - 1; end > position && !this.#node.getLog().reaches(ranges[0]!);) {
@@ -178,7 +195,27 @@ export class StreamReader {
       ranges.unshift(...(await this.#scan(subject, start, end)).flatMap(toRanges));
       end = start;
     }
-    this.#node.merge({ ranges });
+    return ranges;
+  }
+
+  /** Returns an origin's large batches after the checkpoint, unless the node has the last one. */
+  async #readPieces(origin: string, view: View): Promise<EntryRange[]> {
+    const subject = `copies.${origin}.pieces`;
+    const last = await this.#stream.getLast(subject);
+    const [, upTo = 0, index = 0, count = 0] = /@(\d+) (\d+) (\d+)$/.exec(last?.header ?? '') ?? [];
+    if (!last || Number(upTo) <= this.#node.getLog().count(origin)) return [];
+    // A writer that has added no piece since the last checkpoint has given up the batch.
+    view.isInsideBatch ||= Number(index) + 1 < Number(count) && last.seq > view.checkpointSeq;
+    const chunker = new MessageChunker();
+    const pieces = await this.#scan(
+      subject,
+      view.checkpoint?.through ?? view.state.first - 1,
+      last.seq,
+    );
+    return pieces.flatMap((piece) => {
+      const data = chunker.join(piece) as Buffer | undefined;
+      return data ? this.#decode<Batch>({ ...piece, data }).ranges : [];
+    });
   }
 
   /** Returns a subject's messages whose sequence numbers are above `start` and at most `end`. */

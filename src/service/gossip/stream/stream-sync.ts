@@ -4,7 +4,6 @@ import type { Log } from '../../../node/api/log.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import {
   covers,
-  type EntryRange,
   type ReplicatedLog,
   type VersionVector,
 } from '../../../replication/gossip/crdts/replicated-log.ts';
@@ -13,7 +12,6 @@ import { realClock } from '../../common/fake-timers.ts';
 import type { ProgressTracker } from '../watch/progress-tracker.ts';
 import { JetStream, NoJetStreamError } from './jetstream.ts';
 import {
-  APPEND_INTERVAL_MS,
   classify,
   READ_INTERVAL_MS,
   RETRY_MS,
@@ -47,13 +45,14 @@ export class StreamSync {
   /** The node's version at the last two reads. The hub has had the time to append the older one. */
   #versions: [older: VersionVector, newer: VersionVector] = [{}, {}];
   #hasRead = false;
+  #isReadRequested = false;
   /** The earliest time of the next attempt to add replicas. It is 0 until an attempt has failed. */
   #replicateAt = 0;
   /** Set when `flush` no longer retries. */
   #isOverdue = false;
 
   constructor(options: SyncOptions) {
-    const { wire, hasDisk, progress, isHub, isShuttingDown, log } = (this.#options = options);
+    const { wire, hasDisk, progress, isHub, log } = (this.#options = options);
     const stream = (this.#stream = new JetStream(wire));
     const reader = (this.#reader = new StreamReader(stream, options));
     const writer = (this.#writer = new StreamWriter(stream, options, reader));
@@ -65,8 +64,6 @@ export class StreamSync {
         isConnected: () => wire.isOpen,
         isIndifferent: () => hasDisk && !reader.view,
         isMissing: () => !hasDisk && !reader.view,
-        // Other processes would only repeat the hub's requests, so they delete once after each read.
-        hasReplacedMessages: () => writer.hasReplacedMessages && !isShuttingDown() && isHub(),
         read: () => this.#read(),
         create: () => stream.create().then(() => reader.read()),
         write: () => this.#write(),
@@ -85,9 +82,9 @@ export class StreamSync {
     return isUnused && !this.#reader.view ? undefined : this.#writer.countMissing();
   }
 
-  /** Whether a copy has a chance to be stored. */
-  get acceptsCopies(): boolean {
-    return this.#reader.view !== undefined && !(this.#problem instanceof UsageError);
+  /** Whether the stream is known to be this service's, or `undefined` before a read has shown that. */
+  get isOwn(): boolean | undefined {
+    return this.#problem instanceof UsageError ? false : this.#reader.view && true;
   }
 
   /** Whether the last attempt to use the stream has failed. */
@@ -124,12 +121,8 @@ export class StreamSync {
 
   /** Call this after an outage of NATS. */
   refresh(): void {
+    this.#isReadRequested = true;
     this.#actor.send({ type: 'refresh' });
-  }
-
-  /** See `StreamWriter.post`. */
-  post(range: EntryRange): void {
-    this.#writer.post(range);
   }
 
   /** Stores every entry before a stop. It waits as long as JetStream responds without errors. */
@@ -169,6 +162,9 @@ export class StreamSync {
   }
 
   async #read(): Promise<void> {
+    const isCurrent = this.#reader.view && !this.#problem && this.#writer.countMissing() === 0;
+    if (isCurrent && !this.#isReadRequested && !this.#options.isHub()) return;
+    this.#isReadRequested = false;
     // The entries of a hub's checkpoint are usually in flight, and a download is expensive.
     const mayWait = this.#hasRead && !this.#options.isShuttingDown();
     await this.#reader.read(mayWait ? () => delay(RETRY_MS, undefined, { ref: false }) : undefined);
@@ -206,7 +202,7 @@ export class StreamSync {
       if (isDue()) await writer.compact(isDue);
     } finally {
       // This also makes room in a full stream.
-      if (!isShuttingDown()) await writer.deleteReplaced(APPEND_INTERVAL_MS);
+      if (!isShuttingDown()) await writer.purgeReplaced();
     }
   }
 }

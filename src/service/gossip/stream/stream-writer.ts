@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { wallClock } from '../../../node/runtime/process-environment.ts';
 import { stringifyExact } from '../../../node/wire/json/exact-json.ts';
 import {
@@ -40,13 +40,15 @@ const MAX_ENTRIES_PER_BATCH = 10_000;
 const ENVELOPE_BYTES = 300;
 const RANGE_BYTES = 60;
 
-/** A server adds messages much faster than it overwrites them, so copies pause above these limits. */
-const MAX_STREAM_MESSAGES = 100_000;
-const MAX_EXCESS_BYTES = 256_000_000;
+/** The number of messages after which a checkpoint is due, because a server indexes each one. */
+const MAX_TAIL_MESSAGES = 50_000;
+
+/** More than the largest file in which a server stores messages. */
+const FILLER_BYTES = 8.5e6;
 
 /**
  * Writes a node's log to its cluster's stream, which is a log file that all processes share: the last
- * checkpoint, and the entries after it. Except for `post`, run one method at a time.
+ * checkpoint, and the entries after it. Run one method at a time.
  *
  * - Any process appends its entries that are missing from the stream. Its view is a lower bound, so an
  *   append can repeat entries, but it leaves no gap.
@@ -59,8 +61,6 @@ export class StreamWriter {
   readonly #stream: JetStream;
   readonly #node: StreamNode;
   readonly #reader: StreamReader;
-  /** The least number of messages that the next `deleteReplaced` deletes. */
-  #owedDeletions = 0;
 
   constructor(stream: JetStream, node: StreamNode, reader: StreamReader) {
     this.#stream = stream;
@@ -83,8 +83,7 @@ export class StreamWriter {
       const data = Buffer.from(encodeMessage(this.#node.owner, { ranges }));
       if (ranges.length === 0 || data.length > this.#stream.maxBytes) {
         await this.compact(() => this.countMissing(target) > 0);
-        // Every append can need a checkpoint, and those must not outrun the deletions.
-        this.#owedDeletions += 2 * ((reader.view?.checkpoint?.parts.count ?? 0) + 1);
+        await this.purgeReplaced(); // Every append can need a checkpoint.
         continue;
       }
       const seq = (await this.#stream.publish('entries', data))!;
@@ -101,45 +100,70 @@ export class StreamWriter {
     }
   }
 
-  /** Publishes a copy. It needs no response, because `append` later stores any missing entry. */
-  post(range: EntryRange): void {
-    const { view } = this.#reader;
-    if (!view || getFullness(view) > 1) return;
-    const { origin, upTo, values } = range;
-    const text = encodeMessage(this.#node.owner, { ranges: [range] });
-    if (Buffer.byteLength(text) <= this.#stream.maxBytes)
-      return this.#stream.post(`copies.${origin}`, text);
-    const half = values.length >> 1;
-    if (half === 0) return;
-    this.post({ origin, upTo: upTo - half, values: values.slice(0, -half) });
-    this.post({ origin, upTo, values: values.slice(-half) });
-  }
-
   isCheckpointDue(isHub: boolean): boolean {
     const { view } = this.#reader;
     if (!view) return false;
-    const { tailBytes, checkpoint, staleAt, position, checkpointSeq, state } = view;
+    const { tailBytes, checkpoint, position, checkpointSeq, state } = view;
     const factor = isHub ? 1 : FOLLOWER_TAIL_FACTOR;
     const bytes = checkpoint?.parts.bytes ?? 0;
     if (tailBytes > factor * Math.max(MIN_TAIL_BYTES, bytes)) return true;
     const tailEntries = countBeyond(view.version, view.checkpointVersion);
     const maxEntries = Math.max(MIN_TAIL_ENTRIES, bytes / CHECKPOINT_BYTES_PER_TAIL_ENTRY);
     if (this.#erases && tailEntries > factor * maxEntries) return true;
-    if (position - Math.max(checkpointSeq, state.first) > (factor * MAX_STREAM_MESSAGES) / 2)
-      return true;
+    if (position - Math.max(checkpointSeq, state.first) > factor * MAX_TAIL_MESSAGES) return true;
     // A start merges the tail in one step, so it can't tell that the map became often overwritten.
     const isUnmarked = isHub && !checkpoint?.map?.isOftenOverwritten;
     if (isUnmarked && this.#node.logExport.isOftenOverwritten(this.#node.getLog())) return true;
-    const now = wallClock() - (isHub ? 0 : FOLLOWER_DELAY_MS);
-    const isRecent = Math.abs(now - (checkpoint?.at ?? 0)) < MIN_CHECKPOINT_AGE_MS;
+    return this.#isErasureDue(
+      view,
+      wallClock() - (isHub ? 0 : FOLLOWER_DELAY_MS),
+      MIN_CHECKPOINT_AGE_MS,
+    );
+  }
+
+  #isErasureDue({ checkpoint, staleAt }: View, now: number, minAgeMs: number): boolean {
+    const isRecent = Math.abs(now - (checkpoint?.at ?? 0)) < minAgeMs;
     return this.#erases && !isRecent && now > staleAt + MAX_HISTORY_MS;
   }
 
   /** Reads the stream, and writes a checkpoint if it is still needed and no other process is faster. */
   async compact(isNeeded: () => boolean): Promise<void> {
     await this.#reader.read();
-    if (!this.#reader.view || !isNeeded()) return;
-    const { position: through, checkpointSeq } = this.#reader.view;
+    const { view } = this.#reader;
+    if (!view || !isNeeded()) return;
+    // The filler may not fit. The checkpoint then keeps `staleAt`, so that the erasure is tried again.
+    const isErased =
+      this.#isErasureDue(view, wallClock(), 0) && (await this.#erase(view).catch(() => false));
+    const current = this.#reader.view;
+    if (!isErased && current) await this.#writeCheckpoint(current, current.staleAt);
+    await this.#reader.read();
+  }
+
+  /**
+   * A purge removes whole files, and leaves old bytes in the one that has the next message. Filler
+   * before the checkpoint moves that message to a new file.
+   */
+  async #erase({ position }: View): Promise<boolean> {
+    const [startedAt, filler] = [wallClock(), randomBytes(this.#stream.maxBytes)];
+    const numbers: number[] = [];
+    try {
+      while (numbers.length * filler.length < FILLER_BYTES)
+        numbers.push((await this.#stream.publish('filler', filler))!);
+      await this.#reader.read();
+      const view = this.#reader.view!;
+      const hasNewValues = view.position - position > numbers.length;
+      const staleAt = hasNewValues ? startedAt : Infinity;
+      await this.#writeCheckpoint(view, view.isInsideBatch ? view.staleAt : staleAt);
+      return true;
+    } catch (error) {
+      await this.#delete(numbers);
+      throw error;
+    }
+  }
+
+  async #writeCheckpoint(view: View, staleAt: number): Promise<void> {
+    const { position, checkpoint, checkpointSeq, state, isInsideBatch } = view;
+    const through = isInsideBatch ? (checkpoint?.through ?? state.first - 1) : position;
     const log = this.#node.getLog();
     const { map, items } = this.#node.logExport.toCheckpoint(log);
     const id = randomUUID();
@@ -159,36 +183,23 @@ export class StreamWriter {
       throw error;
     }
     const parts = { id, first: numbers[0], count: numbers.length, bytes };
-    const data = Buffer.from(encodeMessage(this.#node.owner, { through, parts, map }));
+    const fields = { through, parts, map, staleAt: staleAt === Infinity ? null : staleAt };
+    const data = Buffer.from(encodeMessage(this.#node.owner, fields));
     // After an error, the checkpoint may have been accepted, so its parts must stay.
     const seq = await this.#stream.publish('checkpoint', data, checkpointSeq);
     if (seq === undefined) await discardParts();
-    await this.#reader.read();
   }
 
-  /** Whether the stream still has messages that the last checkpoint has replaced. */
-  get hasReplacedMessages(): boolean {
+  /** Deletes the messages that the last checkpoint has replaced. */
+  async purgeReplaced(): Promise<void> {
     const { view } = this.#reader;
-    return view !== undefined && view.state.first <= (view.checkpoint?.through ?? 0);
-  }
-
-  /** Deletes the oldest replaced messages, for about `durationMs`, or longer if deletions are owed. */
-  async deleteReplaced(durationMs: number): Promise<void> {
-    if (!this.hasReplacedMessages) return;
-    const end = performance.now() + durationMs;
-    const view = this.#reader.view!;
+    if (!view?.checkpoint || view.state.first > view.checkpoint.through) return;
     // In a stream that has been replaced, the same numbers belong to new messages.
     const state = await this.#stream.inspect();
     if (!state || !isIntact(view, state)) return this.#reader.read();
-    view.state = state;
-    const owedEnd = state.first + this.#owedDeletions;
-    this.#owedDeletions = 0;
-    while (this.hasReplacedMessages) {
-      const length = Math.min(MAX_CONCURRENT_REQUESTS, view.checkpoint!.through + 1 - state.first);
-      await this.#delete(Array.from({ length }, (_, index) => state.first + index));
-      state.first += length;
-      if (performance.now() >= end && state.first >= owedEnd) return;
-    }
+    const { through } = view.checkpoint;
+    if (state.first <= through) await this.#stream.purge(through);
+    view.state = { ...state, first: through + 1 };
   }
 
   get #erases(): boolean {
@@ -198,7 +209,7 @@ export class StreamWriter {
   async #delete(numbers: readonly number[]): Promise<void> {
     for (let first = 0; first < numbers.length; first += MAX_CONCURRENT_REQUESTS) {
       const group = numbers.slice(first, first + MAX_CONCURRENT_REQUESTS);
-      await Promise.all(group.map((seq) => this.#stream.delete(seq, this.#erases)));
+      await Promise.all(group.map((seq) => this.#stream.delete(seq)));
     }
   }
 
@@ -218,10 +229,4 @@ export class StreamWriter {
     }
     return batch;
   }
-}
-
-/** Returns the stream's size relative to the limits for copies. */
-function getFullness({ state, checkpoint }: View): number {
-  const excessBytes = state.bytes - 3 * (checkpoint?.parts.bytes ?? 0);
-  return Math.max((state.last - state.first) / MAX_STREAM_MESSAGES, excessBytes / MAX_EXCESS_BYTES);
 }

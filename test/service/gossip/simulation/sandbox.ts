@@ -41,7 +41,7 @@ export const SMALL_BATCHES = [
 ] as const;
 
 /** Leaves the delivery of each write to the links. */
-export const WITHOUT_COPIES = ['this.#copies?.send()', 'void 0'] as const;
+export const WITHOUT_COPIES = ['this.#shareWrites(this.#member, progress)', 'void 0'] as const;
 
 const TIMERS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate'];
 const GLOBALS = [...TIMERS, 'Date', 'performance', 'Math', 'console'];

@@ -332,7 +332,8 @@ export class Scenario {
     if (!(await this.#calmDown())) return;
     const isGraceful = this.#random.chance(0.5);
     this.#note(`${isGraceful ? 'stop' : 'kill'} every process`);
-    for (const { process, observed } of isGraceful ? this.#members : []) {
+    // A killed process with a disk may have the only copy of its last write.
+    for (const { process, observed } of this.#members.filter(({ disk }) => isGraceful || !disk)) {
       const key = `u${this.#nextKey++}`;
       await process.put({ [key]: 'x' });
       this.oracle.recordAcknowledgment(observed, key);

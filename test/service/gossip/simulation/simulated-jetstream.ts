@@ -5,6 +5,7 @@ interface Stored {
   seq: number;
   subject: string;
   data: Buffer;
+  hdrs: string;
 }
 
 const fail = (err_code: number, description: string) => ({ error: { err_code, description } });
@@ -61,6 +62,10 @@ export class SimulatedJetStream {
       this.messages = messages.filter((message) => message !== found);
       return found ? { success: true } : fail(10_057, 'no message found');
     }
+    if (operation === 'PURGE') {
+      this.messages = messages.filter(({ seq }) => seq >= query.seq);
+      return { success: true };
+    }
     const copies = messages.filter((message) => message.subject.includes('.copies.'));
     const state = {
       first_seq: messages[0]?.seq ?? (this.#last && this.#last + 1),
@@ -80,7 +85,7 @@ export class SimulatedJetStream {
       this.checkpoints[isAccepted ? 'accepted' : 'rejected']++;
       if (!isAccepted) return fail(10_071, `wrong last sequence: ${last}`);
     }
-    messages.push({ seq: ++this.#last, subject, data: Buffer.from(data) });
+    messages.push({ seq: ++this.#last, subject, data: Buffer.from(data), hdrs: btoa(headers) });
     return { seq: this.#last };
   }
 }
