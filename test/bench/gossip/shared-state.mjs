@@ -10,14 +10,15 @@ import { alternate, formatRatio, median, printTable } from '../support/compare.m
 import { startNats } from '../support/nats-server.mjs';
 import { now, openStore, WATCHED_KEY } from './stores.mjs';
 
-const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 7);
+const ROUNDS = Number(process.env.BENCH_ROUNDS ?? 3);
 const KEY_COUNT = 100;
 const VALUE = 'x'.repeat(100);
 const OPERATIONS = 2000;
 const STREAM = { writes: 100, intervalMs: 20 };
+const CONCURRENT = { writes: 20_000, width: 1000 };
 /** Longer than the default staleness, so that no earlier write is still being replicated. */
 const PAUSE_MS = 1000;
-const SINGLE = { writes: 15, intervalMs: PAUSE_MS };
+const SINGLE = { writes: 5, intervalMs: PAUSE_MS };
 const CONTROL = 'NATS KV';
 
 const folder = mkdtempSync(join(tmpdir(), 'shared-state-'));
@@ -37,7 +38,7 @@ async function startServer(port) {
   return server;
 }
 
-/** Starts three processes. For gossip, the first is the hub, so each measured write takes two hops. */
+/** Starts three processes. For gossip, the first is the hub. */
 async function startCluster(options, server) {
   const withId = (id) => (options.isKv ? options : { ...options, id });
   const startPeer = async (id) => {
@@ -109,7 +110,12 @@ async function measure(cluster) {
   const [stream, streamCpu] = await cluster.measureCpu(STREAM.writes, () =>
     measureDelay(cluster, STREAM),
   );
-  return { read, write, single, stream, writeCpu, streamCpu };
+  const [, concurrentCpu] = await cluster.measureCpu(CONCURRENT.writes, async () => {
+    const put = (_, index) => cluster.put(`key${index}`, VALUE);
+    for (let count = 0; count < CONCURRENT.writes; count += CONCURRENT.width)
+      await Promise.all(Array.from({ length: CONCURRENT.width }, put));
+  });
+  return { read, write, single, stream, writeCpu, streamCpu, concurrentCpu };
 }
 
 /** Kills the server, and returns a table row for each cluster. */
@@ -143,6 +149,7 @@ const titles = {
   single: 'until a watcher sees a single write',
   stream: `until a watcher sees a write, with one every ${STREAM.intervalMs} ms`,
   writeCpu: 'total CPU time per sequential write',
+  concurrentCpu: `total CPU time per write, with ${CONCURRENT.width} at a time`,
   streamCpu: `total CPU time per write, with one every ${STREAM.intervalMs} ms`,
 };
 
