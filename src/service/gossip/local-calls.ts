@@ -102,15 +102,14 @@ export class LocalCalls {
     for (const answer of this.#pending) answer(error);
   }
 
-  async #watchDisk(): Promise<never> {
-    for (;;) {
+  async #watchDisk(): Promise<void> {
+    while (!this.#progress.ended.aborted) {
       await this.#progress.waitFor(({ isDiskStalled }) => isDiskStalled === true);
       await sleep(STALL_CHECK_MS, this.#progress.ended);
       if (!this.#progress.current.isDiskStalled) continue;
       this.#failPending(
-        errorBody('timeout', 'The disk has stalled, so the write may or may not be stored'),
+        errorBody('timeout', 'The disk has stalled, so a write may or may not be stored'),
       );
-      await this.#progress.waitFor(({ isDiskStalled }) => !isDiskStalled);
     }
   }
 }

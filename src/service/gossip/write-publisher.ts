@@ -1,7 +1,7 @@
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { stringifyExact } from '../../node/wire/json/exact-json.ts';
 import type { EntryLog } from '../../replication/gossip/crdts/entry-log.ts';
-import type { EntryRange } from '../../replication/gossip/crdts/replicated-log.ts';
+import type { EntryRange, ReplicatedLog } from '../../replication/gossip/crdts/replicated-log.ts';
 import { selectBatch } from '../../replication/gossip/link/batch.ts';
 import type { GossipContext } from '../../replication/gossip/machine/context.ts';
 import type { NatsTransport } from '../../transport/nats/nats-transport.ts';
@@ -39,6 +39,8 @@ export class WritePublisher {
   /** The number of this process's entries that the server has confirmed. */
   #confirmed = 0;
   #waiters: Waiter[] = [];
+  /** While replies wait: the latest log, after the earlier ones whose entries a map has since dropped. */
+  #logs: ReplicatedLog[] = [];
   /** Identifies the running loop of `#publishAll`. A response to an older one is ignored. */
   #loop: object | undefined;
   #silentTicks = 0;
@@ -52,7 +54,7 @@ export class WritePublisher {
   publish(): void {
     if (this.#loop || !this.#hasUnconfirmed()) return;
     const loop = (this.#loop = {});
-    void this.#publishAll(loop).then(() => this.#loop === loop && this.#end());
+    void this.#publishAll(loop);
     if (!this.#isTicking) void this.#tick();
   }
 
@@ -62,6 +64,9 @@ export class WritePublisher {
     if (hasDisk || this.#silentTicks >= MAX_SILENT_TICKS || !this.#hasUnconfirmed())
       return undefined;
     this.publish();
+    const last = this.#logs.at(-1);
+    if (last && countDropped(last, origin) === countDropped(log, origin)) this.#logs.pop();
+    this.#logs.push(log);
     const upTo = log.count(origin);
     return new Promise((release) => this.#waiters.push({ upTo, release }));
   }
@@ -90,22 +95,26 @@ export class WritePublisher {
       // A PING follows each piece, so that a large value shows progress.
       const confirmations = chunks.map((chunk) => wire.publishAndConfirm(subject, chunk));
       for (const confirmation of confirmations) {
-        if (!(await confirmation) || this.#loop !== loop) return;
+        const isConfirmed = await confirmation;
+        if (this.#loop !== loop) return;
+        if (!isConfirmed) return this.#end();
         this.#silentTicks = 0;
         if (!this.#isTicking) void this.#tick();
       }
       this.#confirmed = range.upTo;
       this.#release(range.upTo);
     }
+    if (this.#loop === loop) this.#end();
   }
 
   /** Returns the next entries, or `undefined` after it has skipped those that a map has dropped. */
   #takeRange(): EntryRange | undefined {
-    const { log, origin } = this.#options.getContext();
-    const builtIn = log as Partial<EntryLog>;
-    const dropped = builtIn.countDropped?.(origin) ?? 0;
+    const { log: latest, origin } = this.#options.getContext();
+    this.#logs = this.#logs.filter((each) => each.count(origin) > this.#confirmed);
+    const log = this.#logs[0] ?? latest;
+    const dropped = countDropped(log, origin);
     // A custom log has no `restrictTo`, and the version of a log with many origins is expensive.
-    const ownLog = builtIn.restrictTo?.([origin]);
+    const ownLog = (log as Partial<EntryLog>).restrictTo?.([origin]);
     const version = { ...(!ownLog && log.version()), [origin]: this.#confirmed };
     const [range] = selectBatch(ownLog ?? log, version).news;
     if (range) return range;
@@ -127,6 +136,7 @@ export class WritePublisher {
   #release(upTo = Infinity): void {
     const waiters = this.#waiters;
     this.#waiters = waiters.filter((waiter) => waiter.upTo > upTo);
+    if (this.#waiters.length === 0) this.#logs = [];
     for (const waiter of waiters) if (waiter.upTo <= upTo) waiter.release();
   }
 
@@ -146,3 +156,6 @@ export class WritePublisher {
     if (this.#loop) this.#release();
   }
 }
+
+const countDropped = (log: ReplicatedLog, origin: string) =>
+  (log as Partial<EntryLog>).countDropped?.(origin) ?? 0;

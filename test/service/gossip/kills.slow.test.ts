@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import fc from '../../support/fast-check.ts';
@@ -59,4 +60,21 @@ describeOnNats('a gossip service without disks', () => {
     async ({ rounds }) => expect(await listLostKeys(rounds)).toEqual([]),
     300_000,
   );
+
+  test('keeps a write that a burst of overwrites drops from the history before it is published', async () => {
+    const server = await NatsServer.start();
+    const script = `
+      import { sharedMap } from 'maelstate/gossip';
+      import { serve } from 'maelstate/service';
+      const map = await serve(sharedMap(), { nats: '${server.url}', cluster: 'burst', nodes: ['n0'] });
+      if (process.argv[1] === 'read') console.log(await map.get('order'));
+      else await Promise.all([map.set('order', 'paid'), ...Array.from({ length: 2000 }, () => map.set('other', 'x'.repeat(10_000)))]);
+      process.kill(process.pid, 'SIGKILL');`;
+    const run = (mode: string) =>
+      spawnSync(process.execPath, ['--input-type=module', '-e', script, mode]);
+    run('write');
+    const { stdout } = run('read');
+    await server.stop();
+    expect(String(stdout)).toBe('paid\n');
+  }, 120_000);
 });

@@ -182,16 +182,16 @@ function startServer() {
   return { server, request };
 }
 
-test('a checkpoint between the pieces of a large write replaces none of them', async () => {
+test('checkpoints between the pieces of a large write replace none of them', async () => {
   const { server, request } = startServer();
   const [{ post }, hub, heir] = [1, 2, 3].map(() => connect(server, request));
   const values = [map.entryOf(map.nothing, { key: 'x'.repeat(3000) }, 'a:0')!];
   await post({ origin: 'a:0', upTo: 1, values }, async () => {
-    await hub.writer.compact(() => hub.node.log.size === 0);
+    for (const _ of [1, 2]) await hub.writer.compact(() => hub.node.log.size === 0);
     await hub.writer.purgeReplaced();
   });
   await heir.reader.read();
-  expect([server.checkpoints.accepted, heir.node.log.size]).toEqual([3, 1]);
+  expect([server.checkpoints.accepted, heir.node.log.size]).toEqual([6, 1]);
 });
 
 test('an old value gets one erasure, even if checkpoints without filler have replaced it', async () => {

@@ -35,7 +35,6 @@ export interface StreamState {
   epoch: string;
   first: number;
   last: number;
-  bytes: number;
   /** The names of the subjects `copies.NAME` that have messages. */
   copyNames: string[];
   /** The stream's settings, if it has only one replica although JetStream is clustered. */
@@ -93,7 +92,6 @@ export class JetStream {
       epoch: `${created} ${cluster?.leader} ${this.#wire.connection.info?.server_id}`,
       first: Math.max(1, state.first_seq),
       last: state.last_seq,
-      bytes: state.bytes,
       copyNames: Object.keys(state.subjects ?? {}).map((subject) => subject.slice(copies.length)),
       unreplicated: cluster?.name && config.num_replicas === 1 ? config : undefined,
     };

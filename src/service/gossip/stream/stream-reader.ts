@@ -23,6 +23,9 @@ export const MAX_CONCURRENT_REQUESTS = 8;
 /** The cost of a request, in bytes of the tail. It limits the number of messages that a start reads. */
 const REQUEST_BYTES = 8000;
 
+/** A writer that adds no piece for this long has lost its connection, and publishes the batch again. */
+const PIECE_TIMEOUT_MS = 35_000;
+
 /** The node whose log a stream stores. */
 export interface StreamNode {
   owner: Owner;
@@ -47,8 +50,8 @@ export interface View {
   checkpointVersion?: VersionVector | undefined;
   /** The cost of reading the messages after the checkpoint. */
   tailBytes: number;
-  /** Whether a writer was publishing the pieces of a batch at `position`. The node can't merge those yet. */
-  isInsideBatch?: boolean;
+  /** Set if a batch lacked its last pieces at `position`: the monotonic time until which they may follow. */
+  incompleteUntil?: number;
   /** Since when the stream may hold a value that no read can return. */
   staleAt: number;
 }
@@ -61,6 +64,8 @@ export class StreamReader {
   writtenAt = 0;
   readonly #stream: JetStream;
   readonly #node: StreamNode;
+  /** The last piece of each origin that was seen in the middle of a batch. */
+  readonly #lastPieces = new Map<string, { seq: number; until: number }>();
 
   constructor(stream: JetStream, node: StreamNode) {
     this.#stream = stream;
@@ -163,7 +168,7 @@ export class StreamReader {
       this.addToTail(view, ranges, messages[index]!.data.length);
     }
     this.#node.merge({ ranges: batches.flat() });
-    view.isInsideBatch = false;
+    view.incompleteUntil = 0;
     for (const origin of new Set(state.copyNames.map((name) => name.split('.', 1)[0]!))) {
       const large = state.copyNames.includes(`${origin}.pieces`)
         ? await this.#readPieces(origin, view)
@@ -204,8 +209,14 @@ export class StreamReader {
     const last = await this.#stream.getLast(subject);
     const [, upTo = 0, index = 0, count = 0] = /@(\d+) (\d+) (\d+)$/.exec(last?.header ?? '') ?? [];
     if (!last || Number(upTo) <= this.#node.getLog().count(origin)) return [];
-    // A writer that has added no piece since the last checkpoint has given up the batch.
-    view.isInsideBatch ||= Number(index) + 1 < Number(count) && last.seq > view.checkpointSeq;
+    if (Number(index) + 1 < Number(count)) {
+      if (this.#lastPieces.get(origin)?.seq !== last.seq)
+        this.#lastPieces.set(origin, {
+          seq: last.seq,
+          until: performance.now() + PIECE_TIMEOUT_MS,
+        });
+      view.incompleteUntil = Math.max(view.incompleteUntil!, this.#lastPieces.get(origin)!.until);
+    }
     const chunker = new MessageChunker();
     const pieces = await this.#scan(
       subject,
@@ -247,3 +258,7 @@ export function isIntact(view: View, { epoch, first, last }: StreamState): boole
   const firstNeeded = Math.max(view.state.first, (view.checkpoint?.through ?? 0) + 1);
   return epoch === view.state.epoch && first <= firstNeeded && last >= view.position;
 }
+
+/** Returns whether a checkpoint through `position` would replace pieces that the node can't merge yet. */
+export const isInsideBatch = ({ incompleteUntil = 0 }: View): boolean =>
+  performance.now() < incompleteUntil;

@@ -82,9 +82,9 @@ export class StreamSync {
     return isUnused && !this.#reader.view ? undefined : this.#writer.countMissing();
   }
 
-  /** Whether the stream is known to be this service's, or `undefined` before a read has shown that. */
+  /** Whether the stream is this service's and this process may use it, or `undefined` before a read has shown that. */
   get isOwn(): boolean | undefined {
-    return this.#problem instanceof UsageError ? false : this.#reader.view && true;
+    return this.#isFinalProblem ? false : this.#reader.view && true;
   }
 
   /** Whether the last attempt to use the stream has failed. */

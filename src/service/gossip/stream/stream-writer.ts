@@ -10,6 +10,7 @@ import { MAX_HISTORY_MS } from '../../../replication/gossip/map/map-storage.ts';
 import { encodeMessage, encodeParts } from './format.ts';
 import type { JetStream } from './jetstream.ts';
 import {
+  isInsideBatch,
   isIntact,
   MAX_CONCURRENT_REQUESTS,
   type StreamNode,
@@ -44,7 +45,7 @@ const RANGE_BYTES = 60;
 const MAX_TAIL_MESSAGES = 50_000;
 
 /** More than the largest file in which a server stores messages. */
-const FILLER_BYTES = 8.5e6;
+const FILLER_BYTES = 8_500_000;
 
 /**
  * Writes a node's log to its cluster's stream, which is a log file that all processes share: the last
@@ -102,7 +103,7 @@ export class StreamWriter {
 
   isCheckpointDue(isHub: boolean): boolean {
     const { view } = this.#reader;
-    if (!view) return false;
+    if (!view || isInsideBatch(view)) return false;
     const { tailBytes, checkpoint, position, checkpointSeq, state } = view;
     const factor = isHub ? 1 : FOLLOWER_TAIL_FACTOR;
     const bytes = checkpoint?.parts.bytes ?? 0;
@@ -153,7 +154,7 @@ export class StreamWriter {
       const view = this.#reader.view!;
       const hasNewValues = view.position - position > numbers.length;
       const staleAt = hasNewValues ? startedAt : Infinity;
-      await this.#writeCheckpoint(view, view.isInsideBatch ? view.staleAt : staleAt);
+      await this.#writeCheckpoint(view, isInsideBatch(view) ? view.staleAt : staleAt);
       return true;
     } catch (error) {
       await this.#delete(numbers);
@@ -162,8 +163,8 @@ export class StreamWriter {
   }
 
   async #writeCheckpoint(view: View, staleAt: number): Promise<void> {
-    const { position, checkpoint, checkpointSeq, state, isInsideBatch } = view;
-    const through = isInsideBatch ? (checkpoint?.through ?? state.first - 1) : position;
+    const { position, checkpoint, checkpointSeq, state } = view;
+    const through = isInsideBatch(view) ? (checkpoint?.through ?? state.first - 1) : position;
     const log = this.#node.getLog();
     const { map, items } = this.#node.logExport.toCheckpoint(log);
     const id = randomUUID();
