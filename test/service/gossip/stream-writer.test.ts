@@ -31,6 +31,7 @@ function connect(server: SimulatedJetStream, request: Function, maxPayload = 160
     owner: { kind: 'map', valueType: 'map' },
     logExport: createLogExport(map),
     getLog: () => node.log,
+    isShuttingDown: () => false,
     merge: ({ state, ranges }: any) =>
       void (node.log = state
         ? mergeMapState(node.log, parseStreamedState(state)!)
@@ -210,9 +211,15 @@ test('an old value gets one erasure, even if checkpoints without filler have rep
   expect(reader.view!.staleAt).toBeLessThanOrEqual(Date.now());
   const clock = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
   expect(writer.isCheckpointDue(true)).toBe(true);
+  // A stop interrupts the filler, and leaves the erasure due.
+  node.isShuttingDown = () => countFiller() === 2;
+  await writer.compact(() => !node.isShuttingDown());
+  expect([countFiller(), writer.isCheckpointDue(true)]).toEqual([2, true]);
+
+  node.isShuttingDown = () => false;
   await writer.compact(() => true);
   clock.mockRestore();
-  expect([countFiller(), reader.view!.staleAt]).toEqual([17, Infinity]);
+  expect([countFiller(), reader.view!.staleAt]).toEqual([19, Infinity]);
   await writer.purgeReplaced();
   expect(countFiller()).toBe(0);
 });

@@ -33,6 +33,8 @@ export interface StreamNode {
   /** Returns the latest log, including entries that a disk hasn't synced. */
   getLog(): ReplicatedLog;
   merge(data: LoadedData): void;
+  /** From then on, the process appends its own entries, and starts no other work. */
+  isShuttingDown(): boolean;
 }
 
 /** A process's knowledge of the stream. */

@@ -30,8 +30,6 @@ interface SyncOptions extends StreamNode {
   hasDisk: boolean;
   progress: ProgressTracker;
   isHub(): boolean;
-  /** From then on, the process appends its own entries, and starts no other work. */
-  isShuttingDown(): boolean;
   log: Log;
 }
 

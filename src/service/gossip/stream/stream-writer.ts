@@ -136,7 +136,7 @@ export class StreamWriter {
     const isErased =
       this.#isErasureDue(view, wallClock(), 0) && (await this.#erase(view).catch(() => false));
     const current = this.#reader.view;
-    if (!isErased && current) await this.#writeCheckpoint(current, current.staleAt);
+    if (!isErased && current && isNeeded()) await this.#writeCheckpoint(current, current.staleAt);
     await this.#reader.read();
   }
 
@@ -148,8 +148,11 @@ export class StreamWriter {
     const [startedAt, filler] = [wallClock(), randomBytes(this.#stream.maxBytes)];
     const numbers: number[] = [];
     try {
-      while (numbers.length * filler.length < FILLER_BYTES)
+      while (numbers.length * filler.length < FILLER_BYTES) {
+        // On a slow link, the filler takes minutes. The next purge removes the part that was sent.
+        if (this.#node.isShuttingDown()) return false;
         numbers.push((await this.#stream.publish('filler', filler))!);
+      }
       await this.#reader.read();
       const view = this.#reader.view!;
       const hasNewValues = view.position - position > numbers.length;

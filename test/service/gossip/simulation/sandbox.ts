@@ -34,10 +34,14 @@ const WITHOUT_STALL_MONITOR = [
   'setInterval(() => {}, 1e9)',
 ] as const;
 
-/** With batches and frames of 3 KB instead of 1 MB, a small map needs many of them. */
+/** The length of a message decides when it arrives, so the real process ID would change a seed's run. */
+const FIXED_PROCESS_ID = [/process\.pid/g, '1000'] as const;
+
+/** With batches and frames of 3 KB instead of 1 MB, a small map needs many of them. The filler shrinks with them. */
 export const SMALL_BATCHES = [
   ['MAX_BYTES_PER_MESSAGE = 1e6', 'MAX_BYTES_PER_MESSAGE = 3e3'],
   ['FRAME_CHARACTERS = 1048576', 'FRAME_CHARACTERS = 3e3'],
+  ['FILLER_BYTES = 85e5', 'FILLER_BYTES = 25e3'],
 ] as const;
 
 /** Leaves the delivery of each write to the links. */
@@ -74,7 +78,7 @@ export class Build {
       ['--input-type=module', '-e', BUNDLE_SCRIPT, directory],
       options,
     );
-    for (const [pattern, replacement] of [WITHOUT_STALL_MONITOR, ...edits]) {
+    for (const [pattern, replacement] of [WITHOUT_STALL_MONITOR, FIXED_PROCESS_ID, ...edits]) {
       const edited = code.replace(pattern, replacement);
       if (edited === code) throw new Error(`The build no longer contains ${pattern}`);
       code = edited;

@@ -211,6 +211,7 @@ export class SimulatedProcess implements Host {
         },
         crypto: { randomBytes, randomUUID: () => randomBytes(16).toString('hex') },
         fs: this.#createFileSystem(),
+        os: { hostname: () => 'host' },
         child_process: { spawnSync: () => ({ status: 0 }) }, // `flock` finds no holder.
         v8: {
           getHeapStatistics: () => ({
