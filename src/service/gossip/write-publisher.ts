@@ -21,6 +21,8 @@ interface PublisherOptions {
   getContext(): GossipContext;
   /** Whether the cluster's stream should capture a publish. */
   isStored(): boolean;
+  /** Whether a read has shown that the cluster has a stream. */
+  hasStream(): boolean;
   notify: GossipNode['notify'];
 }
 
@@ -123,11 +125,15 @@ export class WritePublisher {
     return undefined;
   }
 
-  /** Peers of the last release don't subscribe to the publishes, and neither do those on a slow link. */
+  /**
+   * Peers of the last release don't subscribe to the publishes, and neither do those on a slow link.
+   * The copies multiply the traffic, so they go out only if nothing else would keep the write.
+   */
   #copyToPeersThatDontHear(range: EntryRange): void {
-    const { wire, getContext } = this.#options;
+    const { wire, getContext, hasStream } = this.#options;
     const { hasDisk, peers } = getContext();
-    if (hasDisk || peers.some(({ hears, status }) => hears && status !== 'lost')) return;
+    const isHeard = peers.some(({ hears, status }) => hears && status !== 'lost');
+    if (hasDisk || isHeard || hasStream()) return;
     for (const { id, status } of peers)
       if (status !== 'lost')
         wire.publish(getPeerCopySubject(wire.cluster, id), stringifyExact(range));
