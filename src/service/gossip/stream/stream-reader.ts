@@ -231,21 +231,32 @@ export class StreamReader {
     });
   }
 
-  /** Returns a subject's messages whose sequence numbers are above `start` and at most `end`. */
-  async #scan(subject: string, start: number, end: number): Promise<StoredMessage[]> {
-    const length = Math.max(8, Math.ceil((end - start) / MAX_CONCURRENT_REQUESTS));
-    const scanSegment = async (from: number) => {
-      const messages: StoredMessage[] = [];
-      for (let [seq, to] = [from, Math.min(end, from + length)]; seq < to;) {
-        const message = await this.#stream.getNext(subject, seq);
-        seq = message?.seq ?? Infinity;
-        if (seq <= to) messages.push(message!);
-      }
-      return messages;
-    };
-    const segments = [];
-    for (let from = start; from < end; from += length) segments.push(scanSegment(from));
-    return (await Promise.all(segments)).flat();
+  /**
+   * Returns a subject's messages whose sequence numbers are above `start` and at most `end`. A request
+   * in a range without messages downloads the next one, which can be large. So a range is divided
+   * among concurrent requests only after it has yielded a message.
+   */
+  async #scan(
+    subject: string,
+    start: number,
+    end: number,
+    concurrency = MAX_CONCURRENT_REQUESTS,
+  ): Promise<StoredMessage[]> {
+    const messages: StoredMessage[] = [];
+    for (let seq = start; seq < end;) {
+      const message = await this.#stream.getNext(subject, seq);
+      if (!message || message.seq > end) break;
+      messages.push(message);
+      seq = message.seq;
+      if (concurrency === 1 || end - seq < 16) continue;
+      const middle = Math.floor((seq + end) / 2);
+      const halves = await Promise.all([
+        this.#scan(subject, seq, middle, concurrency / 2),
+        this.#scan(subject, middle, end, concurrency / 2),
+      ]);
+      return messages.concat(...halves);
+    }
+    return messages;
   }
 
   #decode<T extends Batch | Checkpoint>({ data }: StoredMessage): T {
