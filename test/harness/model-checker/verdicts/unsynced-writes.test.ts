@@ -41,7 +41,7 @@ function createSet(replies: Moment, notes: Moment) {
 
 const bounds = { workload: 'g-set', nodeCount: 1, operations: 1, kills: 1 };
 
-it.each<Moment>(['never', 'before', 'after'])(
+it.each<Moment>(['never', 'after'])(
   'verify accepts a reply after the sync, with a message %s the sync',
   async (notes) => {
     expect(await verify({ ...bounds, node: createSet('after', notes) })).toMatchObject({
@@ -69,8 +69,14 @@ it.each<Moment>(['never', 'before'])(
   },
 );
 
-it('verify gives no verdict if no kill fits between a reply and the sync', async () => {
-  const node = createSet('before', 'after');
-  expect((await verify({ ...bounds, node })).reason).toMatch(/replies before a disk sync/);
-  expect((await verify({ ...bounds, node, kills: 0 })).complete).toBe(true);
-});
+it.each<[Moment, Moment]>([
+  ['before', 'after'],
+  ['after', 'before'],
+])(
+  'verify gives no verdict for a reply %s the sync and a message %s it',
+  async (replies, notes) => {
+    const node = createSet(replies, notes);
+    expect((await verify({ ...bounds, node })).reason).toMatch(/cannot kill it in between/);
+    expect((await verify({ ...bounds, node, kills: 0 })).complete).toBe(true);
+  },
+);
