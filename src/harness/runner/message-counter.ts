@@ -1,6 +1,11 @@
 import type { EndpointId } from '../../node/wire/message.ts';
 import { ByteCounter } from '../cluster/network/byte-counter.ts';
-import { isClient, type Journal, type NetworkMessage } from '../cluster/network/network.ts';
+import {
+  isClient,
+  isReply,
+  type Journal,
+  type NetworkMessage,
+} from '../cluster/network/network.ts';
 import { isService } from '../cluster/services/services.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import type { Results } from '../checkers/checker.ts';
@@ -10,6 +15,8 @@ import { getOwn } from '../../node/wire/get-own.ts';
 export class MessageCounter implements Journal {
   /** The number of timed-out requests, by node and request type. */
   readonly unanswered: Record<EndpointId, Record<string, number>> = {};
+  /** Whether no node has sent another node anything but a reply since the first client operation. */
+  isQuietAfterSetup = true;
   readonly #getNode: (process: number) => EndpointId;
   readonly #sent = { clients: 0, servers: 0 };
   readonly #serverBytes = new ByteCounter();
@@ -26,6 +33,8 @@ export class MessageCounter implements Journal {
     this.#sent[group]++;
     if (group === 'servers') this.#serverBytes.add(message.body);
     if (isService(message.src) || isService(message.dest)) this.#serviceMessageCount++;
+    else if (group === 'servers' && this.#operations > 0 && !isReply(message.body))
+      this.isQuietAfterSetup = false;
   }
 
   readonly add = ({ type, process, f, error }: HistoryEvent, requests = [f]): void => {

@@ -407,6 +407,15 @@ describe('TestChecker', () => {
     ]);
   });
 
+  it('reports an ineffective fault beside an anomaly that only the strict rules reject', () => {
+    const duplicates = new Suspicion('duplicates', 'Duplicates.', true, false);
+    duplicates.add({ value: 7 });
+    const checker = new TestChecker({ conclude: () => ({ findings: [duplicates] }) });
+    for (const event of buildSequentialHistory(halfSuccessful)) checker.add(event);
+    const { findings } = checker.conclude({ nemesis: { affected: { kill: 0 } } });
+    expect(findings.at(-1)).toMatchObject({ type: 'untested', default: 'unknown' });
+  });
+
   it('does not warn about ineffective faults when there is an anomaly', () => {
     const lost = new Suspicion('lost', 'Lost.', false, false);
     lost.add({ value: 7 });
