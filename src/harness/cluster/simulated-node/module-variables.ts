@@ -1,4 +1,4 @@
-import type { NodeProgram } from '../../../node/api/define-node.ts';
+import type { BundleCode, NodeProgram } from '../../../node/api/define-node.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
 import { ReachableState } from './reachable-state.ts';
 
@@ -17,17 +17,34 @@ export function watchModuleVariables({ machine, getCode }: NodeProgram): () => s
   return () => state.findChange()?.variable;
 }
 
+/** Lists the objects that a machine and a view can reach before they run, in the same order for each copy of their module. */
+export function listModuleObjects(
+  { machine, view }: NodeProgram,
+  code: BundleCode | undefined,
+): object[] {
+  const roots = [machine, view?.node].map((value) => ({ root: '', variable: '', value }));
+  const { parts } = new ReachableState(roots, code, (value, isUsers) =>
+    isStateMachine(value) ? listDefinitionParts(value) : listUserContents(value, isUsers),
+  );
+  const values = new Set(parts.map(({ value }) => value));
+  return [...values].filter((value) => typeof value === 'object' && value !== null);
+}
+
 /** Omits the state of libraries, but not the user's functions that they hold. */
 function listUserContents(value: object, isUsers: (target: Function) => boolean) {
   if (isStateMachine(value)) return listFunctions(value, isUsers);
   if (typeof value === 'function') return isUsers(value) ? undefined : [];
+  if (ArrayBuffer.isView(value))
+    return [Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('latin1')];
   const { constructor } = Object(Object.getPrototypeOf(value));
   const isData = ['Object', 'Array', 'Map', 'Set', 'Date'].includes(constructor?.name ?? 'Object');
+  if (!isData) return isUsers(constructor) ? undefined : [];
   // The exports of a library are getters, some of which load code.
-  const hasGetters = Object.keys(value).some(
-    (key) => Object.getOwnPropertyDescriptor(value, key)!.get,
+  const properties = Object.keys(value).map(
+    (key) => [key, Object.getOwnPropertyDescriptor(value, key)!] as const,
   );
-  return (isData && !hasGetters) || (!isData && isUsers(constructor)) ? undefined : [];
+  if (!properties.some(([, { get }]) => get)) return undefined;
+  return [properties.length, ...properties.flatMap(([key, property]) => [key, property.value])];
 }
 
 const functionsByMachine = new WeakMap<object, Function[]>();
@@ -36,6 +53,14 @@ const functionsByMachine = new WeakMap<object, Function[]>();
 function listFunctions(machine: NodeProgram['machine'], isUsers: (target: Function) => boolean) {
   const known = functionsByMachine.get(machine);
   if (known) return known;
+  const functions = listDefinitionParts(machine).filter(
+    (part): part is Function => typeof part === 'function' && isUsers(part),
+  );
+  functionsByMachine.set(machine, functions);
+  return functions;
+}
+
+function listDefinitionParts(machine: NodeProgram['machine']): object[] {
   const parts = new Set<object>([machine]);
   for (const part of parts) {
     if ('~standard' in part) continue;
@@ -44,9 +69,5 @@ function listFunctions(machine: NodeProgram['machine'], isUsers: (target: Functi
       : Object.values(Object.getOwnPropertyDescriptors(part)).map(({ value }) => value);
     for (const content of contents) if (Object(content) === content) parts.add(content);
   }
-  const functions = [...parts].filter(
-    (part): part is Function => typeof part === 'function' && isUsers(part),
-  );
-  functionsByMachine.set(machine, functions);
-  return functions;
+  return [...parts];
 }
