@@ -1,3 +1,4 @@
+import { getOriginalObject } from '../../../node/runtime/host/isolated-machine.ts';
 import { getOrAdd } from '../../utils/get-or-add.ts';
 import {
   areRecordingsEqual,
@@ -30,7 +31,7 @@ export function mergeConstants<T extends object>(summaries: readonly T[]): T[] |
   const merge = (value: unknown): unknown => {
     if (typeof value !== 'object' || value === null) return value;
     return getOrAdd(results, value, () => {
-      const position = positions.get(value);
+      const position = positions.get(getOriginalObject(value));
       const first = position === undefined ? value : getOrAdd(firstCopies, position, () => value);
       if (first !== value && areRecordingsEqual(recordValue(first), recordValue(value))) {
         hasMerged = true;

@@ -1,6 +1,7 @@
-import type { BundleCode, NodeProgram } from '../../../node/api/define-node.ts';
+import type { NodeProgram } from '../../../node/api/define-node.ts';
 import { isStateMachine } from '../../../node/xstate/internals.ts';
-import { ReachableState } from './reachable-state.ts';
+import { getOrAdd } from '../../utils/get-or-add.ts';
+import { type Part, ReachableState } from './reachable-state.ts';
 
 /**
  * Watches the variables that the functions of a machine can reach outside its context. Call this
@@ -17,17 +18,34 @@ export function watchModuleVariables({ machine, getCode }: NodeProgram): () => s
   return () => state.findChange()?.variable;
 }
 
-/** Lists the objects that a machine and a view can reach before they run, in the same order for each copy of their module. */
-export function listModuleObjects(
-  { machine, view }: NodeProgram,
-  code: BundleCode | undefined,
-): object[] {
-  const roots = [machine, view?.node].map((value) => ({ root: '', variable: '', value }));
-  const { parts } = new ReachableState(roots, code, (value, isUsers) =>
-    isStateMachine(value) ? listDefinitionParts(value) : listUserContents(value, isUsers),
+/** Reading a closure is slow, so only the first copy of a module shows which ones lead to an object. */
+const usefulRootsByProgram = new WeakMap<NodeProgram, Set<string>>();
+
+/** Lists the objects that a copy of a module has before its node runs, in the same order for each copy. */
+export function listModuleObjects(program: NodeProgram, { machine, view }: NodeProgram): object[] {
+  const code = program.getCode?.();
+  const definition = isStateMachine(machine) ? listDefinitionParts(machine).slice(1) : [];
+  const roots = [...definition, view?.node].map((value, index) => ({
+    root: String(index),
+    variable: '',
+    value,
+  }));
+  const findObjects = (from: Part[]) =>
+    new ReachableState(from, code, listUserContents).parts.filter(
+      ({ value }) => typeof value === 'object' && value !== null,
+    );
+  // Without the code, the user's functions can't be told from a library's.
+  const functions = code ? roots.filter(({ value }) => typeof value === 'function') : [];
+  const useful = getOrAdd(
+    usefulRootsByProgram,
+    program,
+    () => new Set(findObjects(functions).map(({ root }) => root)),
   );
-  const values = new Set(parts.map(({ value }) => value));
-  return [...values].filter((value) => typeof value === 'object' && value !== null);
+  const reached = findObjects(functions.filter(({ root }) => useful.has(root)));
+  return [
+    ...definition.filter((part) => typeof part === 'object'),
+    ...reached.map(({ value }) => value as object),
+  ];
 }
 
 /** Omits the state of libraries, but not the user's functions that they hold. */
