@@ -286,6 +286,12 @@ describe('workload checkers', () => {
   );
 });
 
+it("the set checker doesn't take array indexes for values", () => {
+  const steps = [add(0), add(1), read(['0', '1', '2'], final)];
+  const [lost] = checkWorkloadHistory('g-set', buildSequentialHistory(steps)).findings;
+  expect(lost?.evidence.map(({ why }) => why)).toEqual([undefined, undefined]);
+});
+
 it('the set checker explains a number that is returned as a string', () => {
   const steps = [add(1), add(2), read(['1'], final)];
   const [lost] = checkWorkloadHistory('g-set', buildSequentialHistory(steps)).findings;
@@ -294,7 +300,7 @@ it('the set checker explains a number that is returned as a string', () => {
       value: 1,
       process: [0],
       why: [
-        '1 was returned as the string "1"',
+        '1 is missing, and a read has the string "1"',
         expect.stringMatching(/^JSON object keys are always strings/),
       ],
     },

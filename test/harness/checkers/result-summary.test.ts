@@ -166,7 +166,7 @@ describe('summarizeResults', () => {
     );
     const [, figures] = results.summary?.find(([name]) => name === 'values') ?? [];
     expect(figures).toBe(
-      '2 added: 0 in all final reads, 2 missing on some (1 missing from the last read), 0 never read',
+      "2 added: 0 in all final reads, 2 missing on some (1 missing from the test's last read), 0 never read",
     );
   });
 

@@ -141,10 +141,13 @@ export class SetChecker implements Checker {
       'lost',
       'Values that were acknowledged or read earlier are missing from the last read.',
     );
+    const asStrings = new Set(this.#inOrder.map(({ value }) => jsonKey(String(value))));
+    // Other invented strings, such as array indexes, can equal a value by coincidence.
+    const areAllAdded = [...this.#neverAdded.keys()].every((key) => asStrings.has(key));
     for (const { value, missingFrom } of lost) {
-      const wasReadAsString = this.#neverAdded.has(jsonKey(String(value)));
+      const wasReadAsString = areAllAdded && this.#neverAdded.has(jsonKey(String(value)));
       const why = [
-        `${stringifyExact(value)} was returned as the string "${value}"`,
+        `${stringifyExact(value)} is missing, and a read has the string "${value}"`,
         'JSON object keys are always strings, so numbers that are used as keys become strings.',
       ];
       finding.add({ value, process: missingFrom, ...(wasReadAsString && { why }) });
@@ -263,7 +266,7 @@ function describeValues(
   const partialNote = partialCount > 0 ? ` (${partialCount} missing on some nodes)` : '';
   const breakdown =
     status === 'missing on some nodes'
-      ? `${everywhere} ${hasAllNodes ? 'on all nodes' : 'in all final reads'}, ${lost.length + stable.length - everywhere} missing on some (${lost.length} missing from the last read)`
+      ? `${everywhere} ${hasAllNodes ? 'on all nodes' : 'in all final reads'}, ${lost.length + stable.length - everywhere} missing on some (${lost.length} missing from the test's last read)`
       : `${stable.length} stable${partialNote}, ${lost.length} ${status}`;
   return `${all.length} added: ${breakdown}, ${neverRead.length} never read`;
 }

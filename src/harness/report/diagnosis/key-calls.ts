@@ -67,8 +67,7 @@ function describeOverwrite({ call, lost, read }: UnsafeOverwrite): string {
   if (!read)
     return `${node} wrote ${quote(request.value)} to ${formatCallKey(call)} without reading the key first, which overwrote the value ${replacedValue} that ${writer} had written.`;
   const readValue = read.reply.type === 'read_ok' ? quote(read.reply.value) : 'no value';
-  const action = readValue === replacedValue ? 'written' : 'changed the value to';
-  return `${node} read ${readValue} from ${formatCallKey(call)} and then wrote ${quote(request.value)}, but ${writer} had ${action} ${replacedValue} in between.`;
+  return `${node} read ${readValue} from ${formatCallKey(call)} and then wrote ${quote(request.value)}, but ${writer} had changed the value to ${replacedValue} in between.`;
 }
 
 /** Creates a `lost update` finding from overwrites that are known to have lost data. */
@@ -78,11 +77,10 @@ export function createLostUpdateFinding(overwrites: readonly UnsafeOverwrite[]):
     finding.problem =
       'Nodes overwrote values that other nodes had written without reading them first.';
   }
-  // List the clearest examples first. If the replaced value equals the value that was read, the
-  // example does not show what was lost.
+  // If the replaced value equals the value that was read, a cas would have succeeded too.
   const showsLoss = ({ lost, read }: UnsafeOverwrite) =>
     !isSameJson(read?.reply.value, getWrittenValue(lost)?.value);
-  const sorted = overwrites.toSorted((a, b) => Number(showsLoss(b)) - Number(showsLoss(a)));
-  for (const overwrite of sorted) finding.add({ why: [describeOverwrite(overwrite)] });
+  for (const overwrite of overwrites.filter(showsLoss))
+    finding.add({ why: [describeOverwrite(overwrite)] });
   return finding;
 }

@@ -67,10 +67,11 @@ function describeDeltas({ finals, adds, sent, delivered }: Counter, wrong: strin
     const dropped = lost.filter(({ dest, body }) => dest === wrong && body.type === type).length;
     const replies = lost.filter(({ src, body }) => src === wrong && isReply(body)).length;
     const copies = inbound.length - new Set(inbound.map(({ id }) => id)).size;
-    const faults = ` The network duplicated ${copies} of them. It didn't deliver ${dropped} more, or ${replies} of ${wrong}'s replies.`;
+    const faults = ` The network duplicated ${copies} of them, and lost ${dropped} more.`;
+    const unacknowledged = ` It lost ${replies} of ${wrong}'s replies, so messages that arrived looked lost.`;
     return [
       `Each node's final value equals its own adds plus the ${quote(field)} of every ${quote(type)} message that it received.`,
-      `${wrong} received ${inbound.length} that total ${total(wrong, field)}, but the other nodes had ${others.length} adds that total ${sumAdds(others)}.${copies + dropped + replies > 0 ? faults : ''}`,
+      `${wrong} received ${inbound.length} that total ${total(wrong, field)}, but the other nodes had ${others.length} adds that total ${sumAdds(others)}.${copies + dropped + replies > 0 ? faults : ''}${replies > 0 ? unacknowledged : ''}`,
     ];
   }
   return undefined;

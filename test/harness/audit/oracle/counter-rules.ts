@@ -81,7 +81,7 @@ export const COUNTER_RULES: Rule[] = [
       ),
   ),
   rule(
-    "NODE received NUMBER that total NUMBER, but the other nodes had NUMBER adds that total NUMBER(?:\\. The network duplicated NUMBER of them\\. It didn't deliver NUMBER more, or NUMBER of n\\d+'s replies)?",
+    "NODE received NUMBER that total NUMBER, but the other nodes had NUMBER adds that total NUMBER(?:\\. The network duplicated NUMBER of them, and lost NUMBER more)?(?:\\. It lost NUMBER of n\\d+'s replies, so messages that arrived looked lost)?",
     ({ facts, summary }, node, ...claim) => {
       const [, field, type] = /plus the "(\w+)" of every "(\w+)"/.exec(summary)!;
       const received = getReceived(facts, node, type!);
@@ -169,7 +169,7 @@ export const COUNTER_RULES: Rule[] = [
     ({ facts }) => getWrites(facts).length > 1,
   ),
   rule(
-    'NODE read (?:NUMBER|no value) from key "sum" in \\S+ and then wrote NUMBER, but NODE(?: itself)? had (?:changed the value to|written) NUMBER in between',
+    'NODE read (?:NUMBER|no value) from key "sum" in \\S+ and then wrote NUMBER, but NODE(?: itself)? had changed the value to NUMBER in between',
     ({ facts }, node, read, written, other, replaced) =>
       getWrites(facts).some((write, index, writes) => {
         const lost = writes[index - 1];

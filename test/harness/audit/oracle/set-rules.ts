@@ -183,7 +183,7 @@ export const SET_RULES: Rule[] = [
     },
   ),
   rule(
-    'NUMBER added: NUMBER (on all nodes|in all final reads), NUMBER missing on some \\(NUMBER missing from the last read\\), NUMBER never read',
+    "NUMBER added: NUMBER (on all nodes|in all final reads), NUMBER missing on some \\(NUMBER missing from the test's last read\\), NUMBER never read",
     ({ facts }, added, complete, place, missing, lost, neverRead) => {
       const lists = [getValues, getCompleteValues, getLostValues];
       const { certain, possible } = getMissingValues(facts);
@@ -217,7 +217,7 @@ export const SET_RULES: Rule[] = [
       return isLimit && Math.abs(Number(ms) - Math.max(...times)) <= 1;
     },
   ),
-  rule('(?:The value )?NUMBER was returned as the string "\\d+"', ({ facts }, value) =>
+  rule('(?:Value )?NUMBER is missing, and a read has the string "\\d+"', ({ facts }, value) =>
     facts.reads.some(({ result }) => result.includes(value)),
   ),
 ];

@@ -38,7 +38,7 @@ it('states that a node counts every delivery of a delta', () => {
   ];
   expect(explain([15, 30], messages)).toEqual([
     `Each node's final value equals its own adds plus the "by" of every "tell" message that it received.`,
-    "n1 received 2 that total 30, but the other nodes had 10 adds that total 15. The network duplicated 0 of them. It didn't deliver 0 more, or 1 of n1's replies.",
+    "n1 received 2 that total 30, but the other nodes had 10 adds that total 15. The network duplicated 0 of them, and lost 0 more. It lost 1 of n1's replies, so messages that arrived looked lost.",
   ]);
   expect(explain([15, 31], messages)).toEqual([]);
 });

@@ -204,7 +204,7 @@ it.each<[bug: string, workload: string, handle: Handler, says: RegExp, more?: Ru
         for (const peer of peers) yield { ask: peer, body: { type: 'copy', copy: element }, ms: 0 };
       reply({ type: `${type}_ok` });
     },
-    /^\d+ values were lost: .*\. The value 0 was returned as the string "0"$/,
+    /^\d+ values were lost: .*\. Value 0 is missing, and a read has the string "0"$/,
   ],
   [
     'ignores a failed cas',
