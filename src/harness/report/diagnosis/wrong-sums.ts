@@ -182,7 +182,7 @@ class CounterKey {
       );
     }
     const lostSum = sumNumbers([...lost].map(({ body }) => Number(body.delta)));
-    const total = `${lost.size} acknowledged adds had a failed cas and no successful write. They total ${lostSum}.`;
+    const total = `At least ${lost.size} acknowledged adds had a failed cas and no successful write. They total ${lostSum}.`;
     if (lost.size > 1) finding.evidence[0] = { why: [...finding.evidence[0]!.why!, total] };
     return { finding, lostSum };
   }

@@ -107,7 +107,7 @@ export const SHARED_RULES: Rule[] = [
     },
   ),
   rule(
-    'NUMBER total: NUMBER ok, NUMBER failed, NUMBER indeterminate; NUMBER % availability',
+    'NUMBER (?:total|finished): NUMBER ok, NUMBER failed, NUMBER indeterminate; NUMBER % availability(?:, counting the unfinished ones)?',
     ({ facts: { operations } }, total, ok, failed, unknown, percent) => {
       const counts = ['ok', 'fail', 'info'].map((type) =>
         count(operations, ({ outcome }) => outcome === type),

@@ -264,3 +264,14 @@ it('a value that a client adds after a read returned it is not called never adde
     'Reads returned values that had not been added: 3',
   );
 });
+
+it('the operations row says that availability counts unfinished operations', () => {
+  const stats = { count: 3, 'ok-count': 3, 'fail-count': 0, 'info-count': 0 };
+  const results = { stats, availability: { 'ok-fraction': 0.75 } };
+  expect(buildStatisticsRows(results as never)).toEqual([
+    [
+      'operations',
+      '3 finished: 3 ok, 0 failed, 0 indeterminate; 75.0 % availability, counting the unfinished ones',
+    ],
+  ]);
+});
