@@ -8,6 +8,7 @@ import { ActorHistoryStore } from '../../../src/actors/history/history-store.ts'
 import { createOriginalMasker } from '../../../src/actors/masking/mask-originals.ts';
 import { maskText } from '../../../src/actors/masking/mask-text.ts';
 import { listActors } from '../../../src/actors/queries/list-actors.ts';
+import { registerExportedErrors } from '../../../src/actors/values/error-classes.ts';
 import { pack, unpack } from '../../../src/actors/values/serialization.ts';
 import { generateKey } from '../../../src/service/common/unique-id.ts';
 import { toHttpResponse } from '../../../src/service/http/responses.ts';
@@ -32,6 +33,7 @@ async function start(machine: object = order, options?: ServeOptions) {
 class SendError extends Error {
   send() {}
 }
+registerExportedErrors({ SendError });
 
 const actorMembers = { _parent: null, sessionId: 's', id: 1n };
 const snapshotMembers = { machine: { __xstatenode: true }, value: 'missing', historyValue: {} };
