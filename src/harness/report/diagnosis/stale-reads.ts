@@ -1,6 +1,6 @@
 import { isSameJson } from '../../../node/wire/json/canonical-json.ts';
 import { quote } from '../../../node/wire/quote.ts';
-import { type Evidence, type Finding, addExplanation } from '../../checkers/finding.ts';
+import type { Evidence, Finding } from '../../checkers/finding.ts';
 import { getNodeForProcess } from '../../runner/test-options.ts';
 import type { SavedRunRecord } from '../../results/saved-run.ts';
 import type { ServedRequest, ServiceCall } from '../recording/call-recorder.ts';
@@ -22,16 +22,10 @@ export function findStaleServiceReads(recording: CallRecording, run: SavedRunRec
   const invalidReplies = new Set(
     evidence.flatMap((item) => findInvalidReplies(item, recording, run)),
   );
-  const [staleValues, staleCopies] = [
-    createMisuseFinding('old value'),
-    createMisuseFinding('old copy'),
-  ];
-  for (const clientRequest of invalidReplies) {
-    for (const why of describeStaleValues(clientRequest, calls)) addExplanation(staleValues, why);
-    const why = areNodesIsolated ? describeCachedReply(clientRequest, calls) : undefined;
-    if (why) addExplanation(staleCopies, why);
-  }
-  return [staleValues, staleCopies];
+  const replies = [...invalidReplies];
+  const values = replies.flatMap((reply) => describeStaleValues(reply, calls));
+  const copies = areNodesIsolated ? replies.map((it) => describeCachedReply(it, calls)) : [];
+  return [createMisuseFinding('old value', values), createMisuseFinding('old copy', copies)];
 }
 
 /**

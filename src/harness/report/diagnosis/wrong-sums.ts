@@ -35,7 +35,10 @@ export function diagnoseWrongSum(
   if (!read) return [];
   const keys = groupCallsByKey(calls).map((keyCalls) => new CounterKey(keyCalls, read.repliedAt));
   const readKeys = keys.filter((key) => key.getValueReadFor(read) !== undefined);
-  if (readKeys.length === 0) return areNodesIsolated ? [createCachedReadFinding(read, calls)] : [];
+  if (readKeys.length === 0)
+    return areNodesIsolated
+      ? [createMisuseFinding('old copy', [describeCachedReply(read, calls)])]
+      : [];
   // The result does not come from the stored values alone.
   if (sumNumbers(readKeys.map((key) => key.getValueReadFor(read) ?? 0)) !== value) return [];
   const validRange = getSumRange(adds);
@@ -53,10 +56,8 @@ export function diagnoseWrongSum(
     : readKeys.flatMap((key) => key.findWrongAdds(adds, areNodesIsolated));
   const mustGrow = storedSum < validRange[0] && adds.every(({ body }) => Number(body.delta) > 0);
   if (!mustGrow || findings.some(({ count }) => count > 0)) return findings;
-  const lowered = createMisuseFinding('lowered count');
-  for (const why of readKeys.flatMap((key) => key.describeDecreases()))
-    addExplanation(lowered, why);
-  return [lowered];
+  const decreases = readKeys.flatMap((key) => key.describeDecreases());
+  return [createMisuseFinding('lowered count', decreases)];
 }
 
 /** A numeric key in a service, with all calls for that key up to the reply to the final read. */
@@ -211,23 +212,12 @@ class CounterKey {
   }
 }
 
-function createCachedReadFinding(read: ServedRequest, calls: readonly ServiceCall[]): Finding {
-  const finding = createMisuseFinding('old copy');
-  const why = describeCachedReply(read, calls);
-  if (why) addExplanation(finding, why);
-  return finding;
-}
-
 /** Creates the finding for a stale read of keys that held the correct sum. */
 function createStaleReadFinding(read: ServedRequest, readKeys: readonly CounterKey[]): Finding {
-  const finding = createMisuseFinding('old value');
-  for (const key of readKeys) {
-    const readValue = key.getValueReadFor(read);
-    if (readValue === key.value) continue;
-    const why = `${read.node} read the stale value ${readValue} from ${key.name} to compute its reply. The current value was ${key.value}.`;
-    addExplanation(finding, why);
-  }
-  return finding;
+  const staleKeys = readKeys.filter((key) => key.getValueReadFor(read) !== key.value);
+  const describe = (key: CounterKey) =>
+    `${read.node} read the stale value ${key.getValueReadFor(read)} from ${key.name} to compute its reply. The current value was ${key.value}.`;
+  return createMisuseFinding('old value', staleKeys.map(describe));
 }
 
 function createSkippedKeysFinding(
@@ -235,13 +225,11 @@ function createSkippedKeysFinding(
   readKeys: readonly CounterKey[],
   skippedKeys: readonly CounterKey[],
 ): Finding {
-  const finding = createMisuseFinding('left out');
   const [read, unread] = [readKeys, skippedKeys].map((keys) =>
     formatWordList(keys.map(({ name }) => name)),
   );
   const why = `${node} read ${read} to compute its reply, but did not read ${unread}, which ${skippedKeys.length > 1 ? 'hold' : 'holds'} the rest of the sum.`;
-  addExplanation(finding, why);
-  return finding;
+  return createMisuseFinding('left out', [why]);
 }
 
 function getWrittenNumber(call: ServiceCall | undefined): number {
