@@ -1,4 +1,4 @@
-/** The place of a step's record among the records of what the step causes. */
+/** The place of a step's record among the records of its effects. */
 export interface Slot {
   /** Publishes the record. Not set until the step has ended. */
   publish?: () => void;
@@ -27,7 +27,7 @@ export class StepOrder {
     while (this.#slots[0]?.isClosed) this.#slots.shift()!.publish?.();
   }
 
-  /** Publishes a record after those of all steps that have begun. */
+  /** Publishes a record after the records of all steps that have started. */
   add(publish: () => void): void {
     this.close(this.open(), publish);
   }

@@ -116,7 +116,7 @@ describe('the links of services that publish their writes', () => {
   });
 });
 
-it('a map copies the entries after a gap only if asked to, and only once', () => {
+it('a map copies the entries after a gap only on request, and only once', () => {
   const { cluster, tell, readKeys } = start(1, [0]);
   const ranges = [
     { origin: 'n9:1', upTo: 5, values: [{ time: 1, by: 'n9:1', writes: [['a', '']] }] },

@@ -19,7 +19,7 @@ import type { Tables } from './schema.ts';
 /** Rows per statement when keys are imported or expired. */
 const PAGE_SIZE = 5000;
 
-/** This many keys never expire. They include all that `entries` can hold, so an erasure finds those too. */
+/** This many keys never expire. They include every key that `entries` can hold, so an erasure finds it. */
 const RETAINED_KEYS = 2 * KEYS_PER_GENERATION + 10_000;
 
 /** An `orphaned_at` that makes the next erasure pass delete a missing actor's keys. */

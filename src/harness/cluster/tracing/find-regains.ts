@@ -11,7 +11,7 @@ interface Life {
   gainedAt: Map<unknown, number>;
 }
 
-/** What a run shows about its restarted nodes. Times are in microseconds on the history's clock. */
+/** A run's records of its restarted nodes. Times are in microseconds on the history's clock. */
 interface RestartEvidence {
   kills: readonly Omit<Life, 'gainedAt'>[];
   tracer: Pick<ValueTracer, 'isProven'>;

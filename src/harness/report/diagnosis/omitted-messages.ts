@@ -7,7 +7,7 @@ import type { ServedRequest } from '../recording/call-recorder.ts';
 import { formatShortList } from '../values/describe-messages.ts';
 
 type Send = ServedRequest & { log: string; message: unknown; offset: number };
-/** What one poll asked of one log, and the messages and offsets that it got. */
+/** One poll's request for one log, and the messages and offsets that it got. */
 type Poll = ReturnType<typeof readPolls>[number];
 
 const isAfter = (poll: Poll, send: Send) => poll.arrivedAt > send.repliedAt;

@@ -18,7 +18,7 @@ const isOverwritable = (node: MapContext, { values: { weights, keyCount } }: Map
   toHistoryBytes(weights.current, keyCount) <= MAX_OVERWRITABLE_FRACTION * getLogLimit(node);
 
 /**
- * Estimates the memory of a map. One that drops old entries leaves room for the old and the new value of
+ * Estimates the memory of a map. A map that drops old entries leaves room for the old and the new value of
  * each key that has changed, which a node holds while it receives a state. That also covers two
  * generations. The result doesn't depend on when the map drops entries, so an erasure can't fill it.
  */
