@@ -1,4 +1,5 @@
-import { PerformanceObserver } from 'node:perf_hooks';
+import { performance, PerformanceObserver } from 'node:perf_hooks';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import type { Log } from '../api/log.ts';
 import { type TaskTiming, startTaskTiming } from './host/task-timing.ts';
 
@@ -9,42 +10,61 @@ import { type TaskTiming, startTaskTiming } from './host/task-timing.ts';
  */
 
 const STALL_THRESHOLD_MS = 300;
-const STALL_CHECK_MS = 100;
 
-/**
- * Logs a warning whenever the event loop stalls for 300 ms or more.
- *
- * @param name The node's name, used in the warning.
- * @returns A function that stops the monitoring.
- */
-export function monitorEventLoopStalls(name: string, log: Log): () => void {
-  let lastCheckAt = performance.now();
-  let cpu = process.cpuUsage();
-  let gcMs = 0;
-  const takeSlowestTask = startTaskTiming();
-  const gcObserver = new PerformanceObserver((list) => {
-    for (const { duration } of list.getEntries()) gcMs += duration;
-  });
-  gcObserver.observe({ entryTypes: ['gc'] });
-  const checkForStall = () => {
-    const now = performance.now();
-    const ms = now - lastCheckAt - STALL_CHECK_MS;
-    const longest = takeSlowestTask();
-    if (ms >= STALL_THRESHOLD_MS) {
+/** Each check costs an idle process about 0.2 ms, so only a process that needs the precision pays for it. */
+const CHECK_INTERVAL_MS = { precise: 100, coarse: 1000 };
+
+export interface StallWatcher {
+  /** The node's name, used in the warning. */
+  name: string;
+  /** Otherwise, a stall can appear up to a second shorter than it was. */
+  isPrecise: boolean;
+  /** Called after each check, with the time by which it was late. */
+  onCheck(lateMs: number): void;
+}
+
+/** Logs one warning whenever the event loop stalls for 300 ms or more, as long as it has a watcher. */
+export class StallMonitor {
+  readonly watchers = new Set<StallWatcher>();
+  readonly #log: Log;
+  #isRunning = false;
+
+  constructor(log: Log) {
+    this.#log = log;
+  }
+
+  watch(watcher: StallWatcher): void {
+    this.watchers.add(watcher);
+    if (!this.#isRunning) void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    let gcMs = 0;
+    const takeSlowestTask = startTaskTiming();
+    const gcObserver = new PerformanceObserver((list) => {
+      for (const { duration } of list.getEntries()) gcMs += duration;
+    });
+    gcObserver.observe({ entryTypes: ['gc'] });
+    while (this.watchers.size > 0) {
+      const isPrecise = [...this.watchers].some((watcher) => watcher.isPrecise);
+      const intervalMs = CHECK_INTERVAL_MS[isPrecise ? 'precise' : 'coarse'];
+      const [startedAt, cpu] = [performance.now(), process.cpuUsage()];
+      gcMs = 0;
+      await delay(intervalMs, undefined, { ref: false });
+      const ms = performance.now() - startedAt - intervalMs;
+      const longest = takeSlowestTask();
+      for (const watcher of this.watchers) watcher.onCheck(ms);
+      if (ms < STALL_THRESHOLD_MS) continue;
       const { user, system } = process.cpuUsage(cpu);
-      const cpuMs = (user + system) / 1000;
-      log(describeStall(name, ms, { cpuMs, gcMs, longest }), 'warning');
+      await nextTurn(); // The observer delivers its pending entries.
+      const [watcher] = this.watchers;
+      const stall = { cpuMs: (user + system) / 1000, gcMs, longest };
+      if (watcher) this.#log(describeStall(watcher.name, ms, stall), 'warning');
     }
-    lastCheckAt = now;
-    cpu = process.cpuUsage();
-    gcMs = 0;
-  };
-  // `setImmediate` lets the observer deliver pending GC entries before the check runs.
-  const timer = setInterval(() => setImmediate(checkForStall), STALL_CHECK_MS).unref();
-  return () => {
-    clearInterval(timer);
     gcObserver.disconnect();
-  };
+    this.#isRunning = false;
+  }
 }
 
 /** The CPU time, garbage collection time, and slowest task measured during a stall. */

@@ -1,18 +1,19 @@
 import type { PermissionViolationError, Status } from '@nats-io/transport-node';
 import { assign, emit, enqueueActions, fromCallback, fromPromise, setup } from 'xstate';
+import type { Log } from '../../node/api/log.ts';
 import {
   explainSubscriptionLimit,
   MAX_MISSED_PINGS,
   RECONNECT_DELAY_MS,
 } from '../../transport/nats/connect-to-nats.ts';
-import type { NatsTransport, TransportOptions } from '../../transport/nats/nats-transport.ts';
+import type { NatsSession, SessionOptions } from '../../transport/nats/nats-session.ts';
 import { getClaimSubject, NodeConflictError } from '../../transport/nats/node-lock.ts';
 import { waitForServer } from '../../transport/nats/probe-subject.ts';
 import type { LifecycleEvent } from '../lifecycle/lifecycle.ts';
 import type { Member } from './gossip-node.ts';
 
 /** With these options, the client never gives up on a connection. It leaves that to the service. */
-export const SUPERVISED_CONNECTION: TransportOptions = {
+export const SUPERVISED_CONNECTION: SessionOptions = {
   isSupervised: true,
   ignoreAuthErrorAbort: true,
   maxPingOut: Infinity,
@@ -27,9 +28,7 @@ const MAX_MISSED_PINGS_IF_SLOW = 16;
 /** The number of prompt responses to pings after which a link no longer counts as slow. */
 const PINGS_UNTIL_FAST = 30;
 
-interface ConnectionInput extends Member {
-  /** Whether an attempt to connect has failed, or a connection was lost. */
-  hadOutage: boolean;
+export interface ConnectedService extends Omit<Member, 'log'> {
   /** Whether the node has claimed its ID and subscribed. */
   hasClaimedId(): boolean;
   /** Whether NATS has accepted those subscriptions, and the service has started to accept requests. */
@@ -38,6 +37,15 @@ interface ConnectionInput extends Member {
   claimId(signal: AbortSignal): Promise<void>;
   /** Called when a ping is late, and when the link no longer counts as slow. */
   setLinkSpeed(isFast: boolean): void;
+}
+
+interface ConnectionInput {
+  session: NatsSession;
+  /** Services enter and leave this set while the machine runs. */
+  services: ReadonlySet<ConnectedService>;
+  log: Log;
+  /** Whether an attempt to connect has failed, or a connection was lost. */
+  hadOutage: boolean;
 }
 
 interface ConnectionContext extends ConnectionInput {
@@ -53,34 +61,35 @@ interface ConnectionContext extends ConnectionInput {
 /** The status events of the client and of the node. */
 type ConnectionEvent = Status | { type: 'node.subscribing' | 'handover.stalled' };
 
-type Address = Omit<Member, 'log'>;
-
 /** Returns the error of a denied operation. The client is loaded lazily, so its classes aren't available. */
 const getDenial = (error: Error) =>
   error.name === 'PermissionViolationError' ? (error as PermissionViolationError) : undefined;
 
 /** Returns the subject on which the node announces itself periodically. */
-const getAnnouncementSubject = ({ id, wire, membership }: Address) =>
+const getAnnouncementSubject = ({ id, wire, membership }: ConnectedService) =>
   membership?.subject ?? getClaimSubject(wire.getSubject(id));
 
 /** Returns whether NATS has denied a subject without which the node is cut off. */
-function isVitalDenial(member: Member, error: Error): boolean {
-  const { id, wire, membership } = member;
+function isVitalDenial(service: ConnectedService, error: Error): boolean {
+  const { id, wire, membership } = service;
   const denial = getDenial(error);
   if (denial?.operation !== 'subscription')
-    return denial?.subject === getAnnouncementSubject(member);
+    return denial?.subject === getAnnouncementSubject(service);
   return denial.subject === wire.getSubject(id) || denial.subject === membership?.subject;
 }
 
-function describeOutage(wire: NatsTransport, event: ConnectionEvent): string {
+function describeOutage(session: NatsSession, event: ConnectionEvent): string {
   const denial = event.type === 'error' && getDenial(event.error);
   if (denial) return `no permission for ${denial.subject}`;
-  const server = event.type === 'disconnect' ? event.server : wire.connection.getServer();
+  const server = event.type === 'disconnect' ? event.server : session.connection.getServer();
   const isSilent = event.type === 'ping' || event.type === 'handover.stalled';
   return isSilent ? `${server} does not respond` : server;
 }
 
-const getWire = ({ context }: { context: ConnectionContext }) => context.wire;
+const getSession = ({ context }: { context: ConnectionContext }) => context.session;
+const getContext = ({ context }: { context: ConnectionContext }) => context;
+const listClaimed = ({ services }: ConnectionContext) =>
+  [...services].filter((service) => service.hasClaimedId());
 const getError = ({ event }: { event: { error: unknown } }) => event.error as Error;
 const getPendingPings = ({ event }: { event: { pendingPings: number } }) => event.pendingPings;
 /** Names a guard or an action whose parameter is the event's error. */
@@ -88,8 +97,8 @@ const withError = <Type extends string>(type: Type) => ({ type, params: getError
 const [handleError, fail] = [withError('handleError'), withError('fail')];
 
 /**
- * Keeps a gossip node connected to NATS, and emits the events for its lifecycle. Every failure is an
- * outage, and every outage ends, because the node can hold the only copy of its data. The transport is
+ * Keeps a group's gossip nodes connected to NATS, and emits the events for their lifecycles. Every failure
+ * is an outage, and every outage ends, because a node can hold the only copy of its data. The session is
  * open only in `open`. With the tag `settled`, the peers have had the time to reconnect too.
  */
 export const connectionMachine = setup({
@@ -101,33 +110,34 @@ export const connectionMachine = setup({
     emitted: {} as LifecycleEvent,
   },
   actors: {
-    forwardClientStatus: fromCallback<ConnectionEvent, NatsTransport>(({ input, sendBack }) => {
+    forwardClientStatus: fromCallback<ConnectionEvent, NatsSession>(({ input, sendBack }) => {
       void (async () => {
         for await (const status of input.connection.status()) sendBack(status);
       })();
     }),
     /** Resolves after the server has had the chance to reject a vital subject or a subscription. */
-    testPermissions: fromPromise<void, Address>(async ({ input }) => {
-      const { connection } = input.wire;
+    testPermissions: fromPromise<void, ConnectionContext>(async ({ input }) => {
+      const { connection } = input.session;
       // Nodes ignore an empty message. A request also makes a new client subscribe to its replies.
-      connection.request(getAnnouncementSubject(input), '', { timeout: 1 }).catch(() => {});
+      for (const service of input.services)
+        connection.request(getAnnouncementSubject(service), '', { timeout: 1 }).catch(() => {});
       await waitForServer(connection);
     }),
-    reclaimId: fromPromise<void, Pick<ConnectionInput, 'claimId'>>(({ input, signal }) =>
-      input.claimId(signal),
+    reclaimId: fromPromise<unknown, ConnectionContext>(({ input, signal }) =>
+      Promise.all(listClaimed(input).map((service) => service.claimId(signal))),
     ),
-    replaceClient: fromPromise<void, NatsTransport>(({ input }) => input.replaceConnection()),
+    replaceClient: fromPromise<void, NatsSession>(({ input }) => input.replaceConnection()),
   },
   delays: { retry: 2 * RECONNECT_DELAY_MS, reconnectWait: RECONNECT_WAIT_MS },
   guards: {
     hadNoOutage: ({ context }) => !context.hadOutage,
-    hasClaimedId: ({ context }) => context.hasClaimedId(),
     // A process that is still starting fails instead, because it has nothing to lose.
     isVitalSubjectDenied: ({ context }, error: Error) =>
-      context.hasClaimedId() && isVitalDenial(context, error),
+      listClaimed(context).some((service) => isVitalDenial(service, error)),
     isSubscriptionLimit: (_, error: Error) => explainSubscriptionLimit(error) !== undefined,
     isSubscriptionLimitAtStart: ({ context }, error: Error) =>
-      !context.hasStarted() && explainSubscriptionLimit(error) !== undefined,
+      [...context.services].some((service) => !service.hasStarted()) &&
+      explainSubscriptionLimit(error) !== undefined,
     isIdTaken: (_, error: Error) => error instanceof NodeConflictError,
     missedTooManyPings: ({ context }, pendingPings: number) =>
       pendingPings > context.maxMissedPings,
@@ -137,14 +147,14 @@ export const connectionMachine = setup({
       type: 'node.stopped' as const,
       failure: explainSubscriptionLimit(error) ?? error.message,
     })),
-    beginOutage: enqueueActions(({ context: { wire }, event, enqueue }) => {
-      enqueue(() => wire.suspend(describeOutage(wire, event)));
+    beginOutage: enqueueActions(({ context: { session }, event, enqueue }) => {
+      enqueue(() => session.suspend(describeOutage(session, event)));
       enqueue.emit({ type: 'connection.lost' });
     }),
-    endOutage: enqueueActions(({ context: { wire, membership }, enqueue }) => {
+    endOutage: enqueueActions(({ context: { session, services }, enqueue }) => {
       enqueue.assign({ hadOutage: true, loggedErrors: [] });
-      enqueue(() => wire.open());
-      enqueue(() => membership?.rejoin());
+      enqueue(() => session.open());
+      for (const { membership } of services) enqueue(() => membership?.rejoin());
       enqueue.emit({ type: 'connection.back' });
     }),
     handleError: enqueueActions(({ context, enqueue }, error: Error) => {
@@ -159,20 +169,21 @@ export const connectionMachine = setup({
       enqueue(() => context.log(`NATS: ${error.message}`, 'warning'));
     }),
     resubscribe: enqueueActions(({ context, enqueue }) => {
-      enqueue(() => context.wire.resubscribe(context.deniedSubjects));
+      enqueue(() => context.session.resubscribe(context.deniedSubjects));
       enqueue.assign({ deniedSubjects: [] });
     }),
     countPing: enqueueActions(({ context, enqueue }, pendingPings: number) => {
       const promptPings = pendingPings === 1 ? context.promptPings + 1 : 0;
       const isFast = promptPings === PINGS_UNTIL_FAST;
       enqueue.assign({ promptPings, ...(isFast && { maxMissedPings: MAX_MISSED_PINGS }) });
-      if (isFast || promptPings === 0) enqueue(() => context.setLinkSpeed(isFast));
+      if (!isFast && promptPings > 0) return;
+      for (const service of context.services) enqueue(() => service.setLinkSpeed(isFast));
     }),
     // A response can be queued behind a large message, which the next connection would get again.
     allowMoreMissedPings: assign(({ context }) => ({
       maxMissedPings: Math.min(2 * context.maxMissedPings, MAX_MISSED_PINGS_IF_SLOW),
     })),
-    requestReconnect: ({ context }) => void context.wire.connection.reconnect(),
+    requestReconnect: ({ context }) => void context.session.connection.reconnect(),
   },
 }).createMachine({
   id: 'connection',
@@ -195,7 +206,7 @@ export const connectionMachine = setup({
   },
   states: {
     usingClient: {
-      invoke: { src: 'forwardClientStatus', input: getWire },
+      invoke: { src: 'forwardClientStatus', input: getSession },
       initial: 'connected',
       on: { disconnect: '.reconnecting', close: 'replacingClient' },
       states: {
@@ -235,11 +246,8 @@ export const connectionMachine = setup({
               entry: 'resubscribe',
               invoke: {
                 src: 'testPermissions',
-                input: ({ context: { id, wire, membership } }) => ({ id, wire, membership }),
-                onDone: [
-                  { guard: 'hasClaimedId', target: 'reclaimingId' },
-                  { target: 'open', actions: 'endOutage' },
-                ],
+                input: getContext,
+                onDone: 'reclaimingId',
                 onError: 'denied',
               },
             },
@@ -247,7 +255,7 @@ export const connectionMachine = setup({
             reclaimingId: {
               invoke: {
                 src: 'reclaimId',
-                input: ({ context: { claimId } }) => ({ claimId }),
+                input: getContext,
                 onDone: { target: 'open', actions: 'endOutage' },
                 onError: [
                   { guard: withError('isIdTaken'), target: '#idTaken', actions: fail },
@@ -267,7 +275,7 @@ export const connectionMachine = setup({
       id: 'replacingClient',
       invoke: {
         src: 'replaceClient',
-        input: getWire,
+        input: getSession,
         onDone: '#testingPermissions',
         onError: { target: 'misconfigured', actions: handleError },
       },

@@ -18,7 +18,7 @@ const UPLOAD_STEP_BYTES = 2 * 1024 * 1024;
 
 /** Returns a value that changes when a peer receives more of the log, or NATS more of a large entry. */
 const measureHandover = ({ progress, wire }: GossipNode) =>
-  `${progress.current.handoverSteps ?? 0} ${Math.floor(wire.unconfirmedBytes / UPLOAD_STEP_BYTES)}`;
+  `${progress.current.handoverSteps ?? 0} ${Math.floor(wire.session.unconfirmedBytes / UPLOAD_STEP_BYTES)}`;
 
 /** Returns whether the connection is open, but NATS doesn't respond to a ping within a round. */
 async function isClogged({ wire }: GossipNode): Promise<boolean> {

@@ -95,7 +95,7 @@ export class WritePublisher {
       const { name, chunks } = encodeCopy(owner, range, wire);
       const subject = getCopySubject(wire.cluster, isStored() ? 'stored' : 'live', name);
       // A PING follows each piece, so that a large value shows progress.
-      const confirmations = chunks.map((chunk) => wire.publishAndConfirm(subject, chunk));
+      const confirmations = chunks.map((chunk) => wire.session.publishAndConfirm(subject, chunk));
       for (const confirmation of confirmations) {
         const isConfirmed = await confirmation;
         if (this.#loop !== loop) return;

@@ -1,16 +1,16 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { getNodeDirectory } from '../../node/storage/files.ts';
 import { waitUntilUnlocked } from '../../node/storage/lock.ts';
 import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
-import { UsageError } from '../../node/wire/usage-error.ts';
-import { NatsTransport, type TransportOptions } from '../../transport/nats/nats-transport.ts';
+import { NatsSession } from '../../transport/nats/nats-session.ts';
+import { NatsTransport } from '../../transport/nats/nats-transport.ts';
 import { NodeLock } from '../../transport/nats/node-lock.ts';
 import { subscribeNode } from '../../transport/nats/subscribe-node.ts';
 import { hasStarted } from '../backup/backup.ts';
 import type { ServiceDefinition } from '../common/service-definition.ts';
 import { logClusterEvents } from '../nats/log-cluster-events.ts';
 import { type NodeReport, serveNodeReports } from '../nats/node-report.ts';
+import { waitForNats } from '../nats/wait-for-nats.ts';
 import { createStoppedError, type ServiceContext } from './run-lifecycle.ts';
 import type { ReplicaSetup } from './prepare-replica.ts';
 import {
@@ -18,9 +18,6 @@ import {
   type InProcessNode,
   type InProcessNodeOptions,
 } from '../replica/in-process-node.ts';
-
-/** Delay between attempts to connect to NATS. */
-const RETRY_MS = 500;
 
 /** The steps that the back ends share whose node runs its own machine, alone or in a cluster on NATS. */
 export abstract class ReplicaBackend<Definition extends ServiceDefinition, Options = object> {
@@ -121,6 +118,10 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   async stop(): Promise<void> {
     await this.node?.stop();
     this.onNodeStopped?.();
+    await this.disconnect();
+  }
+
+  protected async disconnect(): Promise<void> {
     await this.wire?.close();
   }
 
@@ -130,7 +131,7 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   protected onNodeStopped?(): void;
 
   protected async onNodeStarted(): Promise<void> {
-    if (this.wire) await this.wire.waitForSubscriptions(); // A rejected subscription fails the start.
+    if (this.wire) await this.wire.session.waitForSubscriptions(); // A rejected subscription fails the start.
     this.context.send({ type: 'node.started' });
   }
 
@@ -146,31 +147,21 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
     return this.setup.extensions.createStore !== undefined;
   }
 
-  /**
-   * Sets `wire` if the node uses NATS. It retries while the server is unavailable, because nodes may
-   * start before the server does after a power failure.
-   */
-  protected async connectToNats(signal: AbortSignal, transportOptions?: TransportOptions) {
-    const { nats, cluster, nodes, log } = this.setup.options;
+  /** Sets `wire` if the node uses NATS. */
+  protected async connectToNats(signal: AbortSignal): Promise<void> {
+    const { nats, cluster, log } = this.setup.options;
+    if (nats === undefined) return;
+    const connect = () => NatsSession.connect(nats, cluster, this.context.id, log);
+    const { session } = await waitForNats(connect, log, signal);
+    this.useTransport(new NatsTransport(session, cluster));
+  }
+
+  protected useTransport(wire: NatsTransport): void {
+    const { nodes, log } = this.setup.options;
     const { id, send } = this.context;
-    if (nats === undefined) return { hadOutage: false };
-    let problem: string | undefined;
-    while (!this.wire) {
-      try {
-        this.wire = await NatsTransport.connect(nats, cluster, id, log, transportOptions);
-      } catch (error) {
-        if (!(error instanceof UsageError && error.isRetryable)) throw error;
-        if (error.message !== problem) log(`Waiting for the NATS server: ${error.message}`);
-        problem = error.message;
-        await delay(RETRY_MS, undefined, { signal });
-      }
-    }
-    if (signal.aborted) await this.wire.close(); // `stop` may have run during the attempt.
-    signal.throwIfAborted();
-    if (nodes !== 'auto') {
-      this.#lock = new NodeLock(this.wire, id, log);
-      this.#lock.onReplaced = (failure) => send({ type: 'node.stopped', failure });
-    }
-    return { hadOutage: problem !== undefined };
+    this.wire = wire;
+    if (nodes === 'auto') return;
+    this.#lock = new NodeLock(wire, id, log);
+    this.#lock.onReplaced = (failure) => send({ type: 'node.stopped', failure });
   }
 }

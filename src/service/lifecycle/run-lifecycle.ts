@@ -1,10 +1,9 @@
 import { hostname } from 'node:os';
 import { createActor, fromPromise, toPromise, waitFor } from 'xstate';
-import type { Log } from '../../node/api/log.ts';
 import type { Metric } from '../../node/api/metric.ts';
 import type { NodeProgram } from '../../node/api/define-node.ts';
 import { RpcError } from '../../node/api/rpc-error.ts';
-import { monitorEventLoopStalls } from '../../node/runtime/event-loop-stalls.ts';
+import { StallMonitor } from '../../node/runtime/event-loop-stalls.ts';
 import type { Body, Message } from '../../node/wire/message.ts';
 import { type HttpServerOptions, listen } from '../../transport/http/listen.ts';
 import { realClock } from '../common/fake-timers.ts';
@@ -21,6 +20,7 @@ import {
 } from './lifecycle.ts';
 import { LocalRequests } from '../common/local-requests.ts';
 import { isHealthy, type NodeReport } from '../nats/node-report.ts';
+import type { ServeGroup } from './serve-group.ts';
 import type { BackendShutdown, ShutdownSteps } from './shutdown.ts';
 
 /** A handle to a running service node. */
@@ -68,8 +68,9 @@ export interface ServiceContext {
 interface LifecycleSetup {
   definition: ServiceDefinition;
   program: NodeProgram;
-  options: HttpServerOptions & { log: Log };
+  options: HttpServerOptions;
   createApp: CreateApp;
+  group: ServeGroup;
 }
 
 export const createStoppedError = () =>
@@ -81,13 +82,14 @@ export const createStoppedError = () =>
  * @throws Error if the HTTP server can't listen on the port.
  */
 export async function runLifecycle(
-  { definition, program, options, createApp }: LifecycleSetup,
+  { definition, program, options, createApp, group }: LifecycleSetup,
   id: string,
   createBackend: (context: ServiceContext) => ServiceBackend,
 ): Promise<RunningService> {
-  const { port, log } = options;
+  const { port } = options;
   const actors = getMachineName(definition);
-  const processMetrics = new ProcessMetrics();
+  // A short stall can cause an election, but a gossip node's peers ignore it.
+  const processMetrics = new ProcessMetrics(id, definition.kind !== 'gossip');
   const requestMetrics = new RequestMetrics(Object.keys(program.protocol.specs));
   const send = (event: LifecycleEvent) => lifecycle.send(event);
   const hasStopped = () => lifecycle.getSnapshot().status !== 'active';
@@ -135,10 +137,10 @@ export async function runLifecycle(
   const backup = () => backend.backup?.();
   const { getShardHint } = backend;
   const nodeAccess = { requests, report, metrics, backup, getShardHint, actors, waitWhileBehind };
-  const stopStallMonitor = monitorEventLoopStalls(id, log);
+  const stalls = group.share(StallMonitor);
+  stalls.watch(processMetrics);
   const releaseResources = () => {
-    processMetrics.stop();
-    stopStallMonitor();
+    stalls.watchers.delete(processMetrics);
     return backend.stop();
   };
   const server =

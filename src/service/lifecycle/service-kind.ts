@@ -6,6 +6,7 @@ import type { ServiceDefinition } from '../common/service-definition.ts';
 import type { CreateApp } from '../http/service-app.ts';
 import type { RunningService } from './run-lifecycle.ts';
 import type { ServiceStartOptions } from './start-options.ts';
+import type { ServeGroup } from './serve-group.ts';
 
 /** A service that is about to start. */
 export interface ServiceSetup<Definition = ServiceDefinition, Options = object> {
@@ -21,6 +22,7 @@ export interface ServiceSetup<Definition = ServiceDefinition, Options = object> 
   /** Returns an option's name as the user wrote it, such as `--data-dir` for `dataDir`. */
   formatOption(option: string): string;
   createApp: CreateApp;
+  group: ServeGroup;
 }
 
 export interface LocalClientOptions extends Pick<ClientOptions, 'timeoutMs' | 'totalTimeoutMs'> {

@@ -46,9 +46,9 @@ class RaftBackend extends ReplicaBackend<Definition> implements ServiceBackend {
 
   watchConnection(send: (event: LifecycleEvent) => void): void {
     if (!this.wire) return;
-    this.wire.onDisconnect = () => send({ type: 'connection.lost' });
-    this.wire.onReconnect = () => send({ type: 'connection.back' });
-    this.wire.onFatalError = (failure) => send({ type: 'node.stopped', failure });
+    this.wire.session.onDisconnect = () => send({ type: 'connection.lost' });
+    this.wire.session.onReconnect = () => send({ type: 'connection.back' });
+    this.wire.session.onFatalError = (failure) => send({ type: 'node.stopped', failure });
   }
 
   async findPeers(signal: AbortSignal): Promise<void> {
@@ -69,7 +69,7 @@ class RaftBackend extends ReplicaBackend<Definition> implements ServiceBackend {
   async reclaimId(signal: AbortSignal): Promise<void> {
     if (this.node) await this.claimId(signal); // Otherwise, the first claim starts over.
     signal.throwIfAborted();
-    this.wire!.open();
+    this.wire!.session.open();
   }
 
   getStatus() {

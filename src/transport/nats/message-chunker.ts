@@ -1,5 +1,8 @@
 import { randomUUID } from 'node:crypto';
 
+/** The name of the NATS header that marks a chunk of a large message. See `MessageChunk.header`. */
+export const CHUNK_HEADER = 'Maelstate-Part';
+
 /** The maximum number of partially received messages. Beyond this limit, the oldest is dropped. */
 const MAX_PARTIAL_MESSAGES = 16;
 

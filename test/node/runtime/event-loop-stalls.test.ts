@@ -1,10 +1,7 @@
 import { describe, expect, it, jest } from '@jest/globals';
 import { setTimeout as delay } from 'node:timers/promises';
 import { measureTask, startTaskTiming } from '../../../src/node/runtime/host/task-timing.ts';
-import {
-  describeStall,
-  monitorEventLoopStalls,
-} from '../../../src/node/runtime/event-loop-stalls.ts';
+import { describeStall, StallMonitor } from '../../../src/node/runtime/event-loop-stalls.ts';
 
 describe('an event loop stall', () => {
   it('is logged with the task that caused it', async () => {
@@ -15,13 +12,15 @@ describe('an event loop stall', () => {
     // A simulation in an earlier test file leaves a method on the instance, which hides that one.
     jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
     jest.spyOn(process, 'cpuUsage').mockImplementation(() => ({ user: nowMs * 1000, system: 0 }));
-    const stopMonitoring = monitorEventLoopStalls('n0', (text) => lines.push(text));
+    const monitor = new StallMonitor((text) => lines.push(text));
+    monitor.watch({ name: 'n0', isPrecise: true, onCheck() {} });
+    monitor.watch({ name: 'n0', isPrecise: false, onCheck() {} });
     measureTask(
       () => 'handling "write" from c1',
       () => (nowMs += 600),
     );
     while (lines.length === 0) await delay(20);
-    stopMonitoring();
+    monitor.watchers.clear();
     jest.restoreAllMocks();
     expect(lines).toEqual([
       'n0 was unresponsive for 0.5 s because the event loop was blocked by handling "write" from c1.',

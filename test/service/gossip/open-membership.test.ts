@@ -1,6 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals';
 import { precedes } from '../../../src/replication/gossip/protocol/node-order.ts';
-import { generateNodeId, OpenMembership } from '../../../src/service/gossip/open-membership.ts';
+import {
+  generateNodeId,
+  OpenMembership,
+  Roster,
+} from '../../../src/service/gossip/open-membership.ts';
 import type { NodeReport } from '../../../src/service/nats/node-report.ts';
 
 beforeEach(() => void jest.useFakeTimers());
@@ -18,12 +22,15 @@ function createMembership() {
     publish: (_: string, text: string) => sent.push(JSON.parse(text)),
   };
   const log = (text: string) => void logs.push(text);
-  const membership = new OpenMembership(wire as never, {
-    id: 'b',
-    kind: 'map',
-    log,
-    onChange() {},
-  });
+  const membership = new OpenMembership(
+    wire as never,
+    Object.assign(new Roster(log), { id: 'b' }),
+    {
+      kind: 'map',
+      log,
+      onChange() {},
+    },
+  );
   const hear = (node: string, fields = {}) =>
     receive({ node, kind: 'map', hasLeft: false, ...fields });
   return { membership, wire, sent, logs, hear, receive };

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ApiError, PubAck, StreamConfig, StreamInfo } from '@nats-io/jetstream';
-import { CHUNK_HEADER, type NatsTransport } from '../../../transport/nats/nats-transport.ts';
+import { CHUNK_HEADER } from '../../../transport/nats/message-chunker.ts';
+import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { getMaxBytes } from './format.ts';
 
 /** The first timeout of a request. It doubles after each miss, because a large message may need longer. */

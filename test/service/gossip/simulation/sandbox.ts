@@ -28,10 +28,10 @@ const BUNDLE_SCRIPT = `
   const { output } = await bundle.generate({ format: 'cjs', codeSplitting: false, dynamicImportInCjs: false });
   process.stdout.write(output[0].code);`;
 
-/** The monitor of event loop stalls would only slow the simulation down. */
+/** The monitor of event loop stalls would only slow the simulation down. The last release has the second form. */
 const WITHOUT_STALL_MONITOR = [
-  /setInterval\(\(\) => setImmediate\(checkForStall\), [\w$]+\)/,
-  'setInterval(() => {}, 1e9)',
+  /stalls\.watch\(processMetrics\)|setInterval\(\(\) => setImmediate\(checkForStall\), [\w$]+\)/,
+  '({ unref() {} })',
 ] as const;
 
 /** The length of a message decides when it arrives, so the real process ID would change a seed's run. */
