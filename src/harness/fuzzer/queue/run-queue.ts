@@ -5,7 +5,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import {
   AckPolicy,
   type Consumer,
-  jetstream,
+  DiscardPolicy,
   JetStreamApiCodes,
   JetStreamApiError,
   type JetStreamClient,
@@ -17,6 +17,8 @@ import {
 import type { NatsConnection } from '@nats-io/transport-node';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { ExploredRun, ExploreTask } from '../explore-worker.ts';
+import { readJetStreamDomain } from '../../../transport/nats/connect-to-nats.ts';
+import { getInitialSize, getLimits } from '../../../transport/nats/jetstream-account.ts';
 
 /** If a worker sends no acknowledgment or heartbeat for this long, its run is redelivered. */
 export const RUN_ACK_WAIT_MS = 10_000;
@@ -87,8 +89,12 @@ export class RunQueue {
   }
 
   static async #open(connection: NatsConnection): Promise<RunQueue> {
-    const manager = await jetstreamManager(connection);
-    const common = { max_age: RETENTION_NS, max_msgs_per_subject: 1 };
+    const domain = readJetStreamDomain();
+    const manager = await jetstreamManager(connection, domain ? { domain } : {});
+    const size = getInitialSize(getLimits(await manager.getAccountInfo(), 1));
+    // By default, a stream at its `max_bytes` would silently drop runs and results.
+    const limit = size.max_bytes && { ...size, discard: DiscardPolicy.New };
+    const common = { max_age: RETENTION_NS, max_msgs_per_subject: 1, ...limit };
     await manager.streams.add({
       ...common,
       name: TASK_STREAM,
@@ -96,7 +102,7 @@ export class RunQueue {
       retention: RetentionPolicy.Workqueue,
     });
     await manager.streams.add({ ...common, name: RESULT_STREAM, subjects: [`${RESULT_STREAM}.>`] });
-    return new RunQueue(connection, jetstream(connection), manager);
+    return new RunQueue(connection, manager.jetstream(), manager);
   }
 
   /**
