@@ -92,6 +92,7 @@ describeOnNats('gossip processes under load', () => {
         nats: servers.map(({ url }) => url.replace('nats:', 'tls:')).join(),
         cluster,
         nodes: cluster === 'open' ? 'auto' : IDS,
+        jetstream: false,
         env: { XDG_CONFIG_HOME: folder, NATS_CONTEXT: 'app' },
       });
       const apps: AppProcess[] = [];

@@ -73,7 +73,9 @@ describeOnNats("the manual's recipes for gossip services", () => {
       return node;
     }
     async function startServers() {
-      const nodes = [0, 1].map(() => start([...args.slice(0, -2), '--port', '0']));
+      const nodes = [0, 1].map(() =>
+        start([...args.slice(0, -2), '--no-jetstream', '--port', '0']),
+      );
       const addresses = await Promise.all(nodes.map((node) => node.address()));
       const post = async (index: number, type: string, body = {}) =>
         (

@@ -1,24 +1,38 @@
 import { createHash } from 'node:crypto';
-import type { ApiError, PubAck, StreamConfig, StreamInfo } from '@nats-io/jetstream';
+import type { PubAck, StreamConfig, StreamInfo } from '@nats-io/jetstream';
+import { UsageError } from '../../../node/wire/usage-error.ts';
+import {
+  getInitialSize,
+  getLimits,
+  type JetStreamAccount,
+  toLimit,
+} from '../../../transport/nats/jetstream-account.ts';
 import { CHUNK_HEADER } from '../../../transport/nats/message-chunker.ts';
 import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { getMaxBytes } from './format.ts';
-
-/** The first timeout of a request. It doubles after each miss, because a large message may need longer. */
-const MIN_TIMEOUT_MS = 2000;
-const MAX_TIMEOUT_MS = 16_000;
+import { DeniedError, hasName, JetStreamApi, NoJetStreamError } from './jetstream-api.ts';
 
 /** The fewest replicas with which a stream outlasts the loss of a server. */
 const REPLICAS = 3;
 
+/** How long a start in a JetStream domain listens for the stream of another domain. */
+const OTHER_DOMAIN_WAIT_MS = 250;
+
 /** JetStream's error codes. */
 const NO_MESSAGE = 10_037;
-const NOT_ENABLED_FOR_ACCOUNT = 10_039;
 const NO_STREAM = 10_059;
 const WRONG_LAST_SEQUENCE = new Set([10_071, 10_164]);
+/** The account, the server, or the stream has no room for a message. */
+const FULL = new Set([10_002, 10_023, 10_077]);
+/** The account has no room for a stream, or no tier for it, or another stream has its subjects. */
+const CANNOT_CREATE = new Set([10_002, 10_027, 10_047, 10_065, 10_113, 10_120, 10_122]);
+/** JetStream isn't clustered, or the account has no tier with more replicas. */
+const CANNOT_REPLICATE = new Set([10_074, 10_120]);
 
-/** The server has no JetStream, or this user may not use it. */
-export class NoJetStreamError extends Error {}
+const NAME_PREFIX = 'maelstate-';
+
+/** The stream has rejected a message for lack of room. */
+export class FullError extends Error {}
 
 type GetResponse = { message: { seq: number; data?: string; hdrs?: string } };
 
@@ -38,18 +52,52 @@ export interface StreamState {
   last: number;
   /** The names of the subjects `copies.NAME` that have messages. */
   copyNames: string[];
-  /** The stream's settings, if it has only one replica although JetStream is clustered. */
-  unreplicated: StreamConfig | undefined;
+  /** The number of messages on each subject. */
+  counts: Record<string, number>;
+  bytes: number;
+  config: StreamConfig;
+  /** Whether the stream has only one replica although its server names a cluster. */
+  isUnreplicated: boolean;
 }
 
 /** A stream's name has at most 255 characters. */
 function getStreamName(cluster: string): string {
-  if (cluster.length <= 200) return `maelstate-${cluster}`;
-  return `maelstate-${cluster.slice(0, 150)}-${createHash('sha256').update(cluster).digest('hex')}`;
+  if (cluster.length <= 200) return NAME_PREFIX + cluster;
+  return `${NAME_PREFIX}${cluster.slice(0, 150)}-${createHash('sha256').update(cluster).digest('hex')}`;
 }
 
-const hasName = (error: unknown, name: string) =>
-  [error, (error as Error).cause].some((each) => (each as Error | undefined)?.name === name);
+function ignoreDenial(error: unknown): undefined {
+  if (!(error instanceof DeniedError)) throw error;
+}
+
+/**
+ * Returns whether a cluster has a stream, or `undefined` if this user may not ask.
+ *
+ * @throws Error if JetStream doesn't work.
+ */
+export const hasStream = (wire: NatsTransport, cluster: string): Promise<boolean | undefined> =>
+  new JetStream(wire, cluster).inspect().then(Boolean, ignoreDenial);
+
+/**
+ * Returns the names of the clusters that have a stream, or `undefined` if this user may not ask.
+ *
+ * @throws Error if JetStream doesn't work.
+ */
+export async function listClusters(wire: NatsTransport): Promise<string[] | undefined> {
+  const [api, names] = [new JetStreamApi(wire), [] as string[]];
+  for (;;) {
+    const page = await api
+      .call<{ streams: string[] | null; total: number }>('STREAM.NAMES', { offset: names.length })
+      .catch(ignoreDenial);
+    if (!page) return undefined;
+    if (page.error) throw new Error(page.error.description);
+    names.push(...(page.streams ?? []));
+    if (!page.streams?.length || names.length >= page.total) break;
+  }
+  return names.flatMap((name) =>
+    name.startsWith(NAME_PREFIX) ? name.slice(NAME_PREFIX.length) : [],
+  );
+}
 
 /**
  * The JetStream requests for one cluster's stream, with subjects relative to that stream. They need no
@@ -57,78 +105,160 @@ const hasName = (error: unknown, name: string) =>
  */
 export class JetStream {
   readonly name: string;
-  /** The number of responses so far. */
-  responseCount = 0;
+  readonly api: JetStreamApi;
   readonly #wire: NatsTransport;
   readonly #prefix: string;
-  #timeoutMs = MIN_TIMEOUT_MS;
+  /** Set when `prepare` has succeeded. */
+  #account: JetStreamAccount | undefined;
 
-  constructor(wire: NatsTransport) {
+  constructor(wire: NatsTransport, cluster = wire.cluster) {
     this.#wire = wire;
-    this.name = getStreamName(wire.cluster);
-    this.#prefix = `maelstate.${wire.cluster}.all.stored.`;
+    this.api = new JetStreamApi(wire);
+    this.name = getStreamName(cluster);
+    this.#prefix = `maelstate.${cluster}.all.stored.`;
   }
 
   get maxBytes(): number {
     return getMaxBytes(this.#wire);
   }
 
-  /**
-   * Returns `undefined` if the stream doesn't exist.
-   *
-   * @throws NoJetStreamError, or another error if JetStream exists but doesn't work
-   */
+  /** Returns `undefined` if the stream doesn't exist. */
   async inspect(): Promise<StreamState | undefined> {
-    const copies = `${this.#prefix}copies.`;
     const { error, created, config, state, cluster } = await this.#call<StreamInfo>('INFO', {
-      subjects_filter: `${copies}>`,
-    }).catch(this.#explain);
+      subjects_filter: `${this.#prefix}>`,
+    });
     if (error?.err_code === NO_STREAM) return undefined;
-    if (error?.err_code === NOT_ENABLED_FOR_ACCOUNT)
-      throw new NoJetStreamError('this NATS account has no JetStream');
     if (error) throw new Error(error.description);
     // Without a leader, any replica responds, even if it is behind.
     if (cluster?.name && !cluster.leader) throw new Error('the stream has no leader');
+    const counts = Object.entries(state.subjects ?? {}).map(
+      ([subject, count]) => [subject.slice(this.#prefix.length), count] as const,
+    );
     return {
       epoch: `${created} ${cluster?.leader} ${this.#wire.connection.info?.server_id}`,
       first: Math.max(1, state.first_seq),
       last: state.last_seq,
-      copyNames: Object.keys(state.subjects ?? {}).map((subject) => subject.slice(copies.length)),
-      unreplicated: cluster?.name && config.num_replicas === 1 ? config : undefined,
+      copyNames: counts.flatMap(([subject]) => /^copies\.(.+)/.exec(subject)?.[1] ?? []),
+      counts: Object.fromEntries(counts),
+      bytes: state.bytes,
+      config,
+      isUnreplicated: Boolean(cluster?.name) && config.num_replicas === 1,
     };
   }
 
+  /**
+   * Makes sure that this user can store data in the stream, and creates the stream if it is missing.
+   *
+   * @throws NoJetStreamError or UsageError if the user can't, or another error if JetStream is down.
+   */
+  async prepare(beforeCreate?: () => Promise<void>): Promise<void> {
+    const { error, ...account } = await this.api.call<JetStreamAccount>('INFO');
+    if (error) throw new Error(error.description);
+    // Only the permission matters. The server rejects these options, which also match no message.
+    if (!this.#account)
+      await this.#call('PURGE', { filter: `${this.#prefix}none`, seq: 1, keep: 1 });
+    const exists = Boolean(await this.inspect());
+    if (exists ? account.domain && (await this.#hasTwin()) : await this.#isElsewhere())
+      throw new UsageError(
+        `Another JetStream domain has the stream ${this.name}, and a cluster can use only one. Give all of its processes a NATS context with the same jetstream_domain, and remove the stream from the other domains.`,
+      );
+    if (!exists) {
+      await beforeCreate?.();
+      await this.#create(account);
+    }
+    this.#account = account;
+  }
+
+  get isPrepared(): boolean {
+    return this.#account !== undefined;
+  }
+
+  /** Leaf nodes pass messages to the streams of every domain. Each stream rejects this one. */
+  get #probe() {
+    return [`${this.#prefix}filler`, 'Nats-Expected-Stream', 'none'] as const;
+  }
+
+  /** Returns whether a stream captures the messages, although this domain has none. */
+  async #isElsewhere(): Promise<boolean> {
+    const [subject, name, value] = this.#probe;
+    const isCaptured = await this.api
+      .request(subject, '', { [name]: value })
+      .then(Boolean, (error) => {
+        if (hasName(error, 'NoResponders') || hasName(error, 'TimeoutError')) return false;
+        throw error;
+      });
+    return isCaptured && !(await this.inspect()); // Another process may have been faster.
+  }
+
+  /** Returns whether two streams capture the messages. */
+  async #hasTwin(): Promise<boolean> {
+    const [subject, name, value] = this.#probe;
+    const headers = this.#wire.createHeaders();
+    headers.set(name, value);
+    const options = { strategy: 'timer', maxWait: OTHER_DOMAIN_WAIT_MS, headers } as const;
+    let count = 0;
+    for await (const _ of await this.#wire.connection.requestMany(subject, '', options)) count++;
+    return count > 1;
+  }
+
   /** A full stream rejects new messages, because each message depends on the older ones. */
-  async create(): Promise<void> {
+  async #create(account: JetStreamAccount): Promise<void> {
     const config = { name: this.name, subjects: [`${this.#prefix}>`], discard: 'new' };
-    for (let replicas = this.#wire.connection.info?.cluster ? REPLICAS : 1; ; replicas = 1) {
-      const body = { ...config, num_replicas: replicas };
-      const { error } = await this.#call('CREATE', body).catch(this.#explain);
+    // A leaf server's cluster says nothing about the domain of its hub.
+    const mayBeClustered = this.#wire.connection.info?.cluster || this.api.domain;
+    for (let replicas = mayBeClustered ? REPLICAS : 1; ; replicas = 1) {
+      const size = getInitialSize(getLimits(account, replicas));
+      const { error } = await this.#call('CREATE', { ...config, ...size, num_replicas: replicas });
       if (!error || (await this.inspect())) return; // Another process may have been faster.
-      if (replicas === 1) throw new Error(error.description);
+      if (replicas > 1) continue;
+      if (!CANNOT_CREATE.has(error.err_code)) throw new Error(error.description);
+      throw new NoJetStreamError(`JetStream can't create the stream (${error.description})`);
     }
   }
 
-  /** Adds the replicas that the cluster couldn't place at first. Returns whether any were missing. */
-  async replicate(): Promise<boolean> {
+  /** Adds the replicas that the cluster couldn't place at first. */
+  async replicate(): Promise<'added' | 'unnecessary' | 'impossible'> {
     // Some servers accept the update while the only replica is offline, and then lose its messages.
-    const config = (await this.inspect())?.unreplicated;
-    if (!config) return false;
-    const { error } = await this.#call('UPDATE', { ...config, num_replicas: REPLICAS }).catch(
-      (reason: unknown) => {
-        if (!hasName(reason, 'PermissionViolationError')) throw reason;
-        throw new NoJetStreamError(`no permission for $JS.API.STREAM.UPDATE.${this.name}`);
-      },
-    );
-    if (error) throw new Error(error.description);
-    return true;
+    const state = await this.inspect();
+    if (!state?.isUnreplicated) return 'unnecessary';
+    const { error } = await this.#call('UPDATE', { ...state.config, num_replicas: REPLICAS });
+    if (error && !CANNOT_REPLICATE.has(error.err_code)) throw new Error(error.description);
+    return error ? 'impossible' : 'added';
   }
 
-  /** Returns the message's sequence number, or `undefined` if the subject's last one isn't `after`. */
+  /** Whether the account requires a `max_bytes`, and the stream may soon reach it. */
+  needsToGrow({ bytes, config }: StreamState): boolean {
+    const limits = this.#account && getLimits(this.#account, config.num_replicas);
+    if (!limits?.max_bytes_required) return false;
+    const isAtLimit = config.max_bytes >= toLimit(limits.storage_max_stream_bytes);
+    return !isAtLimit && 2 * (bytes + this.maxBytes) > toLimit(config.max_bytes);
+  }
+
+  /** Doubles `max_bytes`, or raises it as far as the account allows. Returns whether it is higher. */
+  async grow(): Promise<boolean> {
+    const { config } = (await this.inspect())!;
+    const allowed = toLimit(
+      getLimits(this.#account!, config.num_replicas).storage_max_stream_bytes,
+    );
+    const size = config.max_bytes;
+    for (let step = size; step >= size / 16; step /= 2) {
+      const maxBytes = Math.min(Math.ceil(size + step), allowed);
+      if (!(await this.#call('UPDATE', { ...config, max_bytes: maxBytes })).error) return true;
+    }
+    return false;
+  }
+
+  /**
+   * Returns the message's sequence number, or `undefined` if the subject's last one isn't `after`.
+   *
+   * @throws FullError
+   */
   async publish(subject: string, data: Buffer, after?: number): Promise<number | undefined> {
-    const { error, seq } = await this.#request<PubAck>(this.#prefix + subject, data, after);
-    if (error && !WRONG_LAST_SEQUENCE.has(error.err_code)) throw new Error(error.description);
-    return error ? undefined : seq;
+    const fields: Record<string, string> =
+      after === undefined ? {} : { 'Nats-Expected-Last-Subject-Sequence': `${after}` };
+    const { error, seq } = await this.api.request<PubAck>(this.#prefix + subject, data, fields);
+    if (!error || WRONG_LAST_SEQUENCE.has(error.err_code)) return error ? undefined : seq;
+    throw new (FULL.has(error.err_code) ? FullError : Error)(error.description);
   }
 
   getLast(subject: string): Promise<StoredMessage | undefined> {
@@ -142,12 +272,7 @@ export class JetStream {
 
   /** Deletes the messages through `seq`. The file that has the next message can keep their bytes. */
   async purge(seq: number): Promise<void> {
-    const { error } = await this.#call('PURGE', { seq: seq + 1 }).catch((reason: unknown) => {
-      if (!hasName(reason, 'PermissionViolationError')) throw reason;
-      throw new Error(
-        `this NATS user needs permission to publish to $JS.API.STREAM.PURGE.${this.name}`,
-      );
-    });
+    const { error } = await this.#call('PURGE', { seq: seq + 1 });
     if (error) throw new Error(error.description);
   }
 
@@ -168,35 +293,6 @@ export class JetStream {
   }
 
   #call<T = object>(operation: string, body: object) {
-    return this.#request<T>(`$JS.API.STREAM.${operation}.${this.name}`, JSON.stringify(body));
+    return this.api.call<T>(`STREAM.${operation}.${this.name}`, body);
   }
-
-  async #request<T>(subject: string, data: string | Buffer, after?: number) {
-    // This response is always small.
-    const isInspection = subject.startsWith('$JS.API.STREAM.INFO');
-    const timeout = isInspection ? MIN_TIMEOUT_MS : this.#timeoutMs;
-    const headers = after === undefined ? undefined : this.#wire.createHeaders();
-    headers?.set('Nats-Expected-Last-Subject-Sequence', String(after));
-    try {
-      const options = { timeout, ...(headers && { headers }) };
-      const response = await this.#wire.connection.request(subject, data, options);
-      this.responseCount++;
-      return response.json<T & { error?: ApiError }>();
-    } catch (error) {
-      if (!isInspection && hasName(error, 'TimeoutError'))
-        this.#timeoutMs = Math.min(2 * timeout, MAX_TIMEOUT_MS);
-      throw error;
-    }
-  }
-
-  /** Throws a `NoJetStreamError` if the failure of a request shows that, and else the same error. */
-  readonly #explain = (error: unknown): never => {
-    if (hasName(error, 'PermissionViolationError'))
-      throw new NoJetStreamError('this NATS user has no permission to use JetStream');
-    // A monitoring tool that subscribes to all subjects turns "no responders" into a timeout.
-    const hasNoResponse = hasName(error, 'NoResponders') || hasName(error, 'TimeoutError');
-    if (hasNoResponse && this.#wire.isOpen && !this.#wire.connection.info?.jetstream)
-      throw new NoJetStreamError('the NATS server has no JetStream');
-    throw error;
-  };
 }

@@ -1,7 +1,7 @@
 import { assign, enqueueActions, fromPromise, not, setup } from 'xstate';
 import type { Log } from '../../../node/api/log.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
-import { NoJetStreamError } from './jetstream.ts';
+import { NoJetStreamError } from './jetstream-api.ts';
 
 /** A hub appends this often. Its batches fill gaps, and spare a start one request for each write. */
 export const APPEND_INTERVAL_MS = 250;
@@ -20,11 +20,10 @@ export interface StreamSteps {
   name: string;
   log: Log;
   isConnected(): boolean;
-  /** Whether the process has a disk and knows of no stream, so that a failure is of no consequence. */
-  isIndifferent(): boolean;
-  isMissing(): boolean;
+  /** Whether a failure is of no consequence, or fails the start. */
+  isSilentAbout(problem: Error): boolean;
+  /** Creates the stream first, if that is necessary. */
   read(): Promise<void>;
-  create(): Promise<void>;
   write(): Promise<void>;
   /** Resolves when this process is the hub, and has entries that it hasn't appended. */
   waitForEntries(signal: AbortSignal): Promise<void>;
@@ -61,7 +60,6 @@ export const streamMachine = setup({
   },
   actors: {
     read: step((steps) => steps.read()),
-    create: step((steps) => steps.create()),
     write: step((steps) => steps.write()),
     waitForEntries: step((steps, signal) => steps.waitForEntries(signal)),
   },
@@ -76,7 +74,6 @@ export const streamMachine = setup({
   },
   guards: {
     isConnected: ({ context }) => context.steps.isConnected(),
-    isStreamMissing: ({ context }) => context.steps.isMissing(),
     isReadDue: ({ context }) => performance.now() >= context.readAt + READ_INTERVAL_MS,
     isReadRequested: ({ context }) => context.readAt === -Infinity,
   },
@@ -92,13 +89,10 @@ export const streamMachine = setup({
         const kind = classify(problem!);
         // An election among the servers causes one failure, and an outage of NATS has its own warning.
         const isTransient = kind === 'failure' && (failures === 1 || !steps.isConnected());
-        if (kind === reported || isTransient || steps.isIndifferent()) return;
+        if (kind === reported || isTransient || steps.isSilentAbout(problem!)) return;
         enqueue.assign({ reported: kind });
-        const text =
-          kind === 'unavailable'
-            ? `Data is stored in memory only and will be lost if all processes stop, because ${problem!.message}. To persist it, use JetStream, or set --data-dir (or dataDir in serve()).`
-            : `Cannot use the JetStream stream ${steps.name}: ${problem!.message.replace(/\.$/, '')}. Until it works, new writes aren't stored there, and a process without a ready peer can't load its data. To run without JetStream, set --no-jetstream (or jetstream: false in serve()).`;
-        enqueue(() => steps.log(text, kind === 'unavailable' ? 'warning' : 'error'));
+        const text = `Cannot use the JetStream stream ${steps.name}: ${problem!.message.replace(/\.$/, '')}. Until it works, new writes aren't stored there, and a process without a ready peer can't load its data. To run without JetStream, set --no-jetstream (or jetstream: false in serve()).`;
+        enqueue(() => steps.log(text, 'error'));
       },
     ),
     recordSuccess: enqueueActions(({ context: { steps, reported }, enqueue }) => {
@@ -117,14 +111,8 @@ export const streamMachine = setup({
     disconnected: { on: { refresh: 'due' } },
     reading: {
       entry: 'recordRead',
-      invoke: {
-        src: 'read',
-        input,
-        onDone: [{ guard: 'isStreamMissing', target: 'creating' }, 'writing'],
-        onError,
-      },
+      invoke: { src: 'read', input, onDone: 'writing', onError },
     },
-    creating: { invoke: { src: 'create', input, onDone: 'writing', onError } },
     writing: {
       invoke: {
         src: 'write',

@@ -10,7 +10,8 @@ import {
 import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { realClock } from '../../common/fake-timers.ts';
 import type { ProgressTracker } from '../watch/progress-tracker.ts';
-import { JetStream, NoJetStreamError } from './jetstream.ts';
+import { DeniedError, NoJetStreamError } from './jetstream-api.ts';
+import { JetStream } from './jetstream.ts';
 import {
   classify,
   READ_INTERVAL_MS,
@@ -26,11 +27,13 @@ const FLUSH_TIMEOUT_MS = 3000;
 
 interface SyncOptions extends StreamNode {
   wire: NatsTransport;
-  /** A process with a disk uses an existing stream. It doesn't create one, and doesn't wait for one. */
+  /** A process with a disk uses an existing stream. It doesn't create one. */
   hasDisk: boolean;
   progress: ProgressTracker;
   isHub(): boolean;
   log: Log;
+  /** Runs before this process creates the stream. It can throw a `UsageError` to refuse. */
+  beforeCreate?: () => Promise<void>;
 }
 
 /** Loads a node's log from its cluster's JetStream stream, and stores it there in the background. */
@@ -46,11 +49,13 @@ export class StreamSync {
   #isReadRequested = false;
   /** The earliest time of the next attempt to add replicas. It is 0 until an attempt has failed. */
   #replicateAt = 0;
+  #growAt = 0;
+  #isLoading = false;
   /** Set when `flush` no longer retries. */
   #isOverdue = false;
 
   constructor(options: SyncOptions) {
-    const { wire, hasDisk, progress, isHub, log } = (this.#options = options);
+    const { wire, progress, isHub, log } = (this.#options = options);
     const stream = (this.#stream = new JetStream(wire));
     const reader = (this.#reader = new StreamReader(stream, options));
     const writer = (this.#writer = new StreamWriter(stream, options, reader));
@@ -60,10 +65,9 @@ export class StreamSync {
         name: stream.name,
         log,
         isConnected: () => wire.isOpen,
-        isIndifferent: () => hasDisk && !reader.view,
-        isMissing: () => !hasDisk && !reader.view,
+        isSilentAbout: (problem) =>
+          this.#isLoading && classify(problem) !== 'failure' ? true : this.#isOptional,
         read: () => this.#read(),
-        create: () => stream.create().then(() => reader.read()),
         write: () => this.#write(),
         waitForEntries: (signal) =>
           progress.waitFor(
@@ -76,13 +80,14 @@ export class StreamSync {
 
   /** The number of entries that may be missing from the stream, or `undefined` if the service doesn't use one. */
   get missingCount(): number | undefined {
-    const isUnused = this.#options.hasDisk || this.#problem instanceof NoJetStreamError;
-    return isUnused && !this.#reader.view ? undefined : this.#writer.countMissing();
+    return this.#options.hasDisk && !this.#reader.view ? undefined : this.#writer.countMissing();
   }
 
   /** Whether the stream is this service's and this process may use it, or `undefined` before a read has shown that. */
   get isOwn(): boolean | undefined {
-    return this.#isFinalProblem ? false : this.#reader.view && true;
+    if (this.#problem instanceof UsageError) return false;
+    if (this.#reader.view) return true;
+    return this.#isFinalProblem ? false : undefined;
   }
 
   /** Whether the last attempt to use the stream has failed. */
@@ -96,25 +101,53 @@ export class StreamSync {
   }
 
   /**
-   * Starts, and resolves when reads show the stream's data, or there is none.
+   * Creates a missing stream without reading any data. It resolves if JetStream is only down.
    *
-   * @throws UsageError if the stream belongs to another service or release.
+   * @throws UsageError if a process without a disk can never store its data.
    */
-  async load(): Promise<void> {
-    const { hasDisk, progress, getLog, log } = this.#options;
+  async check(): Promise<void> {
+    const { hasDisk, wire, beforeCreate } = this.#options;
+    if (hasDisk || !wire.isOpen || this.#stream.isPrepared) return;
+    await this.#stream.prepare(beforeCreate).catch((error: Error) => this.#refuse(error));
+  }
+
+  /**
+   * Starts, and resolves to `true` when reads show the stream's data. It waits while JetStream is down.
+   * With a disk, it resolves to `false` if there is no stream, or the process doesn't depend on one.
+   *
+   * @throws UsageError if the process can never store its data, or the stream is another service's.
+   */
+  async load(): Promise<boolean> {
+    const { progress, getLog, log } = this.#options;
     const size = getLog().size;
+    this.#isLoading = true;
     this.start();
-    const { context } = await waitFor(this.#actor, (state) => {
+    const { context, value } = await waitFor(this.#actor, (state) => {
       if (!state.matches('failed') && !state.matches('disconnected'))
         return state.matches('writing');
-      return this.#isFinalProblem || hasDisk || this.#hasRead;
-    });
-    if (context.problem instanceof UsageError) throw context.problem;
+      return this.#isFinalProblem || this.#isOptional;
+    }).finally(() => (this.#isLoading = false));
+    if (value !== 'writing' && context.problem) this.#refuse(context.problem);
     const version = getLog().version();
     await progress.waitFor((next) => covers(next.log as ReplicatedLog, version));
-    if (getLog().size === size || !this.#reader.writtenAt) return;
-    const date = new Date(this.#reader.writtenAt).toISOString();
-    log(`Loaded the JetStream stream ${this.#stream.name}, last written at ${date}`);
+    if (getLog().size > size && this.#reader.writtenAt) {
+      const date = new Date(this.#reader.writtenAt).toISOString();
+      log(`Loaded the JetStream stream ${this.#stream.name}, last written at ${date}`);
+    }
+    return this.#reader.view !== undefined;
+  }
+
+  /** @throws UsageError if a problem rules out the start. */
+  #refuse(problem: Error): void {
+    if (problem instanceof UsageError) throw problem;
+    if (!(problem instanceof NoJetStreamError) || this.#options.hasDisk) return;
+    const remedy =
+      problem instanceof DeniedError
+        ? 'Grant the JetStream permissions in the guide "Secure a service"'
+        : 'Enable JetStream with room for the data, as in "nats-server -js"';
+    throw new UsageError(
+      `Cannot store the data of cluster "${this.#options.wire.cluster}": ${problem.message}. ${remedy}, or set --data-dir (dataDir in serve()). To keep the data only in memory, set --no-jetstream (jetstream: false).`,
+    );
   }
 
   /** Call this after an outage of NATS. */
@@ -136,8 +169,8 @@ export class StreamSync {
       const settled = waitFor(this.#actor, ({ value }) =>
         ['idle', 'failed', 'disconnected'].includes(value),
       ).then(Boolean, () => true);
-      for (let count = -1; count !== this.#stream.responseCount;) {
-        count = this.#stream.responseCount;
+      for (let count = -1; count !== this.#stream.api.responseCount;) {
+        count = this.#stream.api.responseCount;
         if (await Promise.race([settled, delay(FLUSH_TIMEOUT_MS, false, { ref: false })])) break;
       }
       const isStored = this.#actor.getSnapshot().matches('idle') && !this.missingCount;
@@ -154,6 +187,13 @@ export class StreamSync {
     return this.#actor.getSnapshot().context.problem;
   }
 
+  /** A process with a disk needs a stream that it hasn't seen only to fill an empty directory. */
+  get #isOptional(): boolean {
+    const { hasDisk, getLog } = this.#options;
+    const isNeeded = this.#isLoading && getLog().size === 0 && this.#stream.api.isExpected;
+    return hasDisk && !this.#reader.view && !isNeeded;
+  }
+
   /** Whether the problem needs an operator. */
   get #isFinalProblem(): boolean {
     return this.#problem !== undefined && classify(this.#problem) !== 'failure';
@@ -163,12 +203,30 @@ export class StreamSync {
     const isCurrent = this.#reader.view && !this.#problem && this.#writer.countMissing() === 0;
     if (isCurrent && !this.#isReadRequested && !this.#options.isHub()) return;
     this.#isReadRequested = false;
+    const { hasDisk, isShuttingDown, beforeCreate } = this.#options;
+    if (!hasDisk && !this.#stream.isPrepared) await this.#stream.prepare(beforeCreate);
     // The entries of a hub's checkpoint are usually in flight, and a download is expensive.
-    const mayWait = this.#hasRead && !this.#options.isShuttingDown();
+    const mayWait = this.#hasRead && !isShuttingDown();
     await this.#reader.read(mayWait ? () => delay(RETRY_MS, undefined, { ref: false }) : undefined);
+    if (!hasDisk && !this.#reader.view) {
+      await this.#stream.prepare(); // An operator has removed the stream.
+      await this.#reader.read();
+      if (!this.#reader.view) throw new Error('the stream was removed');
+    }
+    await this.#grow();
     this.#hasRead = true;
     this.#versions = [this.#versions[1], this.#options.getLog().version()];
     void this.#replicate();
+  }
+
+  /** Only the hub does this, because a late update could lower the size, which drops messages. */
+  async #grow(): Promise<void> {
+    const state = this.#reader.view?.state;
+    const isDue = this.#options.isHub() && performance.now() >= this.#growAt;
+    if (!isDue || !state || !this.#stream.needsToGrow(state)) return;
+    // If the stream then fills up, the next write reports that.
+    const hasGrown = await this.#stream.grow().catch(() => false);
+    if (!hasGrown) this.#growAt = performance.now() + UNAVAILABLE_RETRY_MS;
   }
 
   /** Only the hub does this, because concurrent updates could select different servers. */
@@ -176,12 +234,13 @@ export class StreamSync {
     const { isHub, isShuttingDown, log } = this.#options;
     const dueAt = this.#replicateAt;
     const isDue = !isShuttingDown() && performance.now() >= dueAt;
-    if (!this.#reader.view?.state.unreplicated || !isDue || !isHub()) return;
+    if (!this.#reader.view?.state.isUnreplicated || !isDue || !isHub()) return;
     const name = `The JetStream stream ${this.#stream.name}`;
     this.#replicateAt = Infinity;
     try {
-      if (await this.#stream.replicate()) log(`${name} now has three replicas`);
-      this.#replicateAt = 0;
+      const result = await this.#stream.replicate();
+      if (result === 'added') log(`${name} now has three replicas`);
+      if (result !== 'impossible') this.#replicateAt = 0;
     } catch (error) {
       const isDenied = error instanceof NoJetStreamError;
       this.#replicateAt = performance.now() + (isDenied ? UNAVAILABLE_RETRY_MS : READ_INTERVAL_MS);

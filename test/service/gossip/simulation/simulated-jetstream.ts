@@ -19,6 +19,8 @@ export class SimulatedJetStream {
   readonly checkpoints = { accepted: 0, rejected: 0 };
   /** `undefined` if the stream doesn't exist. */
   messages: Stored[] | undefined;
+  /** Unset if a test has created the stream. */
+  #name: string | undefined;
   #last = 0;
   #created = 0;
 
@@ -36,16 +38,22 @@ export class SimulatedJetStream {
 
   /** Returns the response, or `undefined` if JetStream doesn't subscribe to the subject. */
   handle(subject: string, headers: string, data: Buffer): object | 'silence' | undefined {
-    const operation = /^\$JS\.API\.STREAM\.(.+)\./.exec(subject)?.[1];
+    const [, request, ofStream, name] = /^\$JS\.API\.(STREAM\.(.+)\.(.+)|.+)/.exec(subject) ?? [];
+    const operation = ofStream ?? request;
     if (this.mode === 'absent' || !(operation || (this.messages && subject.includes('.stored.'))))
       return undefined;
     if (this.mode === 'down') return 'silence';
+    if (request === 'INFO') return { limits: { max_storage: -1 } };
+    if (request === 'STREAM.NAMES')
+      return this.messages ? { total: 1, streams: [this.#name] } : { total: 0, streams: null };
     if (operation === 'CREATE' && !this.messages) {
+      this.#name = name;
       [this.messages, this.#last] = [[], 0];
       this.#created++;
     }
     const { messages } = this;
-    if (!messages) return fail(10_059, 'stream not found');
+    if (!messages || (name && this.#name && name !== this.#name))
+      return fail(10_059, 'stream not found');
     if (!operation) return this.#append(messages, subject, headers, data);
 
     const query = JSON.parse(data.toString());
@@ -63,20 +71,25 @@ export class SimulatedJetStream {
       return found ? { success: true } : fail(10_057, 'no message found');
     }
     if (operation === 'PURGE') {
+      if (query.seq && query.keep) return fail(10_003, 'bad request');
       this.messages = messages.filter(({ seq }) => seq >= query.seq);
       return { success: true };
     }
-    const copies = messages.filter((message) => message.subject.includes('.copies.'));
+    const subjects: Record<string, number> = {};
+    for (const message of messages)
+      subjects[message.subject] = (subjects[message.subject] ?? 0) + 1;
     const state = {
       first_seq: messages[0]?.seq ?? (this.#last && this.#last + 1),
       last_seq: this.#last,
       bytes: messages.reduce((sum, message) => sum + message.data.length, 0),
-      subjects: Object.fromEntries(copies.map((message) => [message.subject, 1])),
+      subjects,
     };
-    return { created: this.#created, state };
+    return { created: this.#created, config: { max_bytes: -1, num_replicas: 1 }, state };
   }
 
   #append(messages: Stored[], subject: string, headers: string, data: Buffer): object {
+    if (headers.includes('Nats-Expected-Stream'))
+      return fail(10_060, 'expected stream does not match');
     if (this.mode === 'full') return fail(10_023, 'insufficient resources');
     const expected = /Last-Subject-Sequence: (\d+)/.exec(headers)?.[1];
     if (expected !== undefined) {

@@ -88,7 +88,17 @@ export class SimulatedProcess implements Host {
     this.#instance = world.build.acquire(this.#createPlatform());
     const { service, gossip } = this.#instance.exports;
     const log = (text: string, level = 'info') => this.#log(text, level);
-    const settings = { nats: 'nats://127.0.0.1:4222', nodes: 'auto', log, ...options.serve };
+    // Without JetStream, a process needs a disk or this option.
+    const hasNoStorage =
+      ['absent', 'denied'].includes(world.nats.jetstream.mode) && !options.serve?.dataDir;
+    const storage = hasNoStorage && { jetstream: false };
+    const settings = {
+      nats: 'nats://127.0.0.1:4222',
+      nodes: 'auto',
+      log,
+      ...storage,
+      ...options.serve,
+    };
     this.started = service.serve(defineMap(gossip), settings as any).then(
       (served: any) => {
         this.service = served;
