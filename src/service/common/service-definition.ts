@@ -2,6 +2,7 @@ import type { NodeDefinition } from '../../node/api/define-node.ts';
 import type { Json } from '../../node/wire/json/json-value.ts';
 import type { AvailableNode } from '../../replication/gossip/define-replicated.ts';
 import type { LogReader } from '../../replication/gossip/log-reader.ts';
+import type { combineSets } from '../../replication/gossip/map/combine-sets.ts';
 import type { LogExport } from '../../replication/gossip/storage/log-export.ts';
 import type { ServiceNode } from '../../replication/raft/define-service.ts';
 
@@ -12,6 +13,8 @@ export interface GossipDefinition extends AvailableNode {
   createLogReader(): LogReader;
   /** Only `sharedMap` and `sharedCounters` have it. */
   createMethods?(send: never): object;
+  /** Only `sharedMap` has it. */
+  combineSets?: typeof combineSets;
 }
 
 /** The Raft service that stores actors, extended to run those of one machine. */

@@ -6,6 +6,7 @@ import { CLOSE_TIMEOUT_MS, MAX_CONCURRENT_REQUESTS } from '../client/call-limits
 import { copyAsJson } from '../common/copy-as-json.ts';
 import { sleep } from '../common/sleep.ts';
 import { TaskQueue } from '../common/task-queue.ts';
+import { SetQueue } from './set-queue.ts';
 import type { GossipService } from './start-gossip.ts';
 import type { ProgressTracker } from './watch/progress-tracker.ts';
 
@@ -29,12 +30,15 @@ export class LocalCalls {
   readonly #pending = new Set<(reply: Body) => void>();
   /** Settles after the earlier writes. A read shows a write only when the disk has synced it. */
   #lastWrite: Promise<unknown> | undefined;
+  readonly #sets: SetQueue | undefined;
   #callCount = 0;
 
   constructor(service: GossipService, progress: ProgressTracker, totalTimeoutMs: number) {
     this.#service = service;
     this.#progress = progress;
     this.#totalTimeoutMs = totalTimeoutMs;
+    this.#sets =
+      service.combineSets && new SetQueue(service.combineSets, (body) => this.#ask(body, false));
     const text = 'The in-process service stopped before it responded';
     void service.ended.then(() => this.#failPending(errorBody('crash', text)));
     if (!service.hasDisk) return;
@@ -44,6 +48,12 @@ export class LocalCalls {
 
   readonly ask = async (request: Body, isRead: boolean, signal?: AbortSignal): Promise<object> => {
     const body = copyAsJson(request); // The caller can change it while it is queued.
+    if (this.#sets && body.type === 'set') return this.#sets.add(body);
+    this.#sets?.flush();
+    return this.#ask(body, isRead, signal);
+  };
+
+  async #ask(body: Body, isRead: boolean, signal?: AbortSignal): Promise<object> {
     this.#callCount++;
     try {
       for (let deadline: number | undefined; ;) {
@@ -61,7 +71,7 @@ export class LocalCalls {
     } finally {
       this.#callCount--;
     }
-  };
+  }
 
   /** Waits up to `CLOSE_TIMEOUT_MS` for the calls. */
   async waitUntilIdle(): Promise<void> {

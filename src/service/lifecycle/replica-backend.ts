@@ -19,6 +19,12 @@ import {
   type InProcessNodeOptions,
 } from '../replica/in-process-node.ts';
 
+interface LocalCall {
+  isRead: boolean;
+  /** Set if several calls share the request. */
+  count?: number | undefined;
+}
+
 /** The steps that the back ends share whose node runs its own machine, alone or in a cluster on NATS. */
 export abstract class ReplicaBackend<Definition extends ServiceDefinition, Options = object> {
   protected readonly setup: ReplicaSetup<Definition, Options>;
@@ -92,7 +98,7 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   }
 
   /** @param call Set for a call of the application, which has no timeout and is never dropped. */
-  deliver(message: unknown, onReply?: (reply: Body) => void, call?: { isRead: boolean }): void {
+  deliver(message: unknown, onReply?: (reply: Body) => void, call?: LocalCall): void {
     const { node, context } = this;
     if (!node) throw new RpcError('temporarily-unavailable', 'This node is still starting');
     if (context.hasStopped()) throw createStoppedError();
@@ -100,7 +106,7 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
     if (body?.msg_id !== undefined && !this.#oneWayTypes.has(body.type)) {
       const { type } = body; // Capture only the type, so that the body can be garbage collected.
       node.expectReply(message as Message, (reply, since) => {
-        context.requestMetrics.recordResponse(type, reply, since);
+        context.requestMetrics.recordResponse(type, reply, since, call?.count);
         const held = call?.isRead ? undefined : this.holdReply?.();
         if (!held) onReply?.(reply);
         else if (onReply) void held.then(() => onReply(reply));

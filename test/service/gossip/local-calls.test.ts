@@ -1,8 +1,16 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from '@jest/globals';
-import { counter, defineReplicated, request, RpcError, sharedCounters } from 'maelstate/gossip';
+import { expect, jest, test } from '@jest/globals';
+import fc from 'fast-check';
+import {
+  counter,
+  defineReplicated,
+  request,
+  RpcError,
+  sharedCounters,
+  sharedMap,
+} from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 
 /** Starts a service whose request `check` fails with the given error until `add` is called. */
@@ -57,4 +65,60 @@ test('a write that waits for its disk has no timeout', async () => {
   expect(await added).toBe(1);
   await counts.close();
   rmSync(dataDir, { recursive: true });
+});
+
+const someKey = fc.constantFrom<any>('a', 'b', '__proto__', '10', '9', 7);
+const someCall = fc.oneof(
+  {
+    weight: 8,
+    arbitrary: fc.tuple(fc.constant('set'), someKey, fc.constantFrom(0, 9, 20_000, 80_000)),
+  },
+  fc.tuple(fc.constantFrom('get', 'delete', 'yield'), someKey),
+);
+
+test.each([false, true])('concurrent calls act as if each had waited (disk: %s)', (hasDisk) =>
+  fc.assert(
+    fc.asyncProperty(fc.array(someCall, { size: 'medium' }), async (calls) => {
+      const dataDir = mkdtempSync(join(tmpdir(), 'local-calls-'));
+      const map: any = await serve(sharedMap(), { ...(hasDisk && { dataDir }), log() {} });
+      const model = new Map();
+      const [results, expected]: unknown[][] = [[], []];
+      let sets = 0;
+      for (const [index, [method, key, length = 0]] of calls.entries()) {
+        const value = `${index}`.padEnd(length);
+        if (method === 'yield') {
+          await Promise.all(results!);
+          continue;
+        }
+        // With a disk, a read waits for the earlier writes, and can then also see later ones.
+        const result = map[method](key, value).catch(() => 'rejected');
+        results!.push(hasDisk && method === 'get' ? await result : result);
+        expected!.push(key === 7 ? 'rejected' : method === 'get' ? model.get(key) : undefined);
+        if (method === 'delete') model.delete(key);
+        if (method === 'set' && key !== 7) (model.set(key, value), sets++);
+      }
+      expect(await Promise.all(results!)).toEqual(expected);
+      expect(new Map(await map.entries())).toEqual(model);
+      const metrics = await (await map.fetch(new Request('http://x/metrics'), () => true)).text();
+      expect(Number(/type="set",result="ok"\} (\d+)/.exec(metrics)?.[1] ?? 0)).toBe(sets);
+      await map.close();
+      rmSync(dataDir, { recursive: true });
+    }),
+    { numRuns: 15 },
+  ),
+);
+
+test('concurrent sets share an entry, unless a key was written with a clock that was ahead', async () => {
+  const map = await serve(sharedMap(), { log() {} });
+  const countEntries = async () => {
+    await Promise.all(['a', 'b', 'c'].map((key) => map.set(key, 1)));
+    return (await (await map.fetch(new Request('http://x/status'), () => true)).json()).gossip
+      .entries;
+  };
+  expect(await countEntries()).toBe(1);
+  jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
+  await map.set('a', 2);
+  jest.restoreAllMocks();
+  expect(await countEntries()).toBe(5);
+  await map.close();
 });
