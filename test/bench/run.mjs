@@ -21,6 +21,10 @@ const benchmarks = {
     'A gossip service in an application, against NATS KV',
     'gossip/shared-state.mjs',
   ],
+  'past-processes': [
+    'CPU time of a write after 3,000 processes have come and gone',
+    'gossip/past-processes.mjs',
+  ],
   'stream-load': [
     'CPU time of a start that loads its keys from JetStream',
     'gossip/stream-load.mjs',

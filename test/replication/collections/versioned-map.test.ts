@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from '../../support/fast-check.ts';
 import { VersionedMap } from '../../../src/replication/collections/versioned-map.ts';
+import { PrefixSums } from '../../../src/replication/collections/tree-sum.ts';
 
 type Key = string | number;
 type Change = { of: number; from: number; count: number; step: number; value: number | null };
@@ -214,3 +215,25 @@ it.each([null, true, false, [2]].map((key) => [key]))(
     expect(validKeys.map((key) => map.get(key))).toEqual(validKeys);
   },
 );
+
+it('sums the values under a prefix in every version, although the versions share remembered sums', () => {
+  const key = fc.integer({ min: 0, max: 30_000 }).map(String);
+  const edits = fc.array(fc.tuple(key, fc.option(fc.nat(1000))), { minLength: 20 });
+  fc.assert(
+    fc.property(edits, fc.nat(5000), (steps, size) => {
+      const sums = new PrefixSums<number>((value) => value);
+      const model = new Map(Array.from({ length: size }, (_, index) => [`${7 * index}`, index]));
+      let map = VersionedMap.of(model);
+      for (const [name, value] of steps) {
+        map = value === null ? map.delete(name) : map.set(name, value);
+        if (value === null) model.delete(name);
+        else model.set(name, value);
+        const prefix = name.slice(0, (value ?? 0) % 4);
+        let expected = 0;
+        for (const [other, number] of model) if (other.startsWith(prefix)) expected += number;
+        expect(map.sumPrefix(prefix, sums)).toBe(expected);
+      }
+    }),
+    { numRuns: 20 },
+  );
+});

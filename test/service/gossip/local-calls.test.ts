@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
 import {
   counter,
   defineReplicated,
@@ -12,6 +11,7 @@ import {
   sharedMap,
 } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
+import fc from '../../support/fast-check.ts';
 
 /** Starts a service whose request `check` fails with the given error until `add` is called. */
 function start(reason: 'temporarily-unavailable' | 'abort', totalTimeoutMs: number) {
@@ -95,7 +95,9 @@ test.each([false, true])('concurrent calls act as if each had waited (disk: %s)'
         results!.push(hasDisk && method === 'get' ? await result : result);
         expected!.push(key === 7 ? 'rejected' : method === 'get' ? model.get(key) : undefined);
         if (method === 'delete') model.delete(key);
-        if (method === 'set' && key !== 7) (model.set(key, value), sets++);
+        if (method !== 'set' || key === 7) continue;
+        model.set(key, value);
+        sets++;
       }
       expect(await Promise.all(results!)).toEqual(expected);
       expect(new Map(await map.entries())).toEqual(model);
