@@ -24,8 +24,18 @@ it.each([
   ['27832e39/checkpoint', 'migrating'],
   ['27832e39/checkpoint', 'migrated'],
   ['6f50e763/every-type', 'everyType'],
+  ['fcb17e24/state-with-error', 'storesWithError'],
+  ['engine-5/plain', 'plain'],
+  ['engine-5/every-type', 'everyType'],
+  ['engine-5/saved-instance', 'savedInstance'],
 ] as const)('the log %s opens whole with the program %s', (file, name) => {
   expect(open(file, name).replies).toEqual([whole]);
+});
+
+it('the stored digests of engine version 5 reveal an edited handler', () => {
+  const { replies, logs } = open('engine-5/plain', 'edited');
+  expect(replies).toEqual([{ type: 'no reply' }]);
+  expect(logs.join()).toMatch(/gives another state than the one that was acknowledged/);
 });
 
 it('a change in place fails once the earlier ones have been replayed', () => {

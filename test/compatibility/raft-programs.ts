@@ -13,6 +13,7 @@ export function defineGuestLists({
   Json,
   List,
   request,
+  RpcError,
   VersionedMap,
 }: typeof Raft) {
   const define = (
@@ -47,6 +48,20 @@ export function defineGuestLists({
   const format = { save: getNames, restore: (names: string[]) => new Guests(names) };
   return {
     plain,
+    edited: define(
+      [],
+      (names, name) => append(names, name.toUpperCase()),
+      (names) => names,
+    ),
+    storesWithError: define([], append, (names) => names, {
+      apply: {
+        put: (names: string[], { name }: any) => ({
+          state: append(names, name),
+          reply: new RpcError('abort', 'no'),
+        }),
+        get: (state: string[]) => ({ state, reply: { value: state } }),
+      },
+    }),
     migrating: defineWrapped({ previous: plain, migrate: (names: string[]) => ({ names }) }),
     migrated: defineWrapped({}),
     inPlace: define(

@@ -50,13 +50,24 @@ describe.each(Object.entries(engines))('a %s handler', (_, define) => {
       expect([(await node.ask({ type: 'read' })).value, node.logs]).toEqual([0, []]);
     },
   );
-
-  test('that returns an error as its reply still stores its change', async () => {
-    const node = start((result) => ({ ...result, reply: error }));
-    expect(await node.ask({ type: 'write' })).toMatchObject(rejection);
-    expect((await node.ask({ type: 'read' })).value).toBe(1);
-  });
 });
+
+test.each([
+  ['gossip', 'precondition-failed', 22, 1],
+  ['Raft', 'precondition-failed', 14, 0],
+  ['Raft', 'crash', 13, 1],
+] as const)(
+  'a %s handler that returns a change with the error %s gets error %d, and the value is %d',
+  async (engine, reason, code, value) => {
+    const definition = engines[engine]((result) => ({
+      ...result,
+      reply: new RpcError(reason, 'no'),
+    }));
+    const node = startNode(definition as any, { nodeIds: ['n0'] }) as any;
+    expect(await node.ask({ type: 'write' })).toMatchObject({ type: 'error', code });
+    expect((await node.ask({ type: 'read' })).value).toBe(value);
+  },
+);
 
 test('a Raft handler that returns a change for a read gets error 14', async () => {
   const node = startNode(

@@ -62,6 +62,20 @@ test('serve() runs a machine in process, with a client API and HTTP routes under
   await group.close();
 });
 
+test('a request for deduplication is rejected if its client ID has no generation', async () => {
+  const served = await serve(locks, quiet);
+  const headers = { 'maelstate-client': 'me', 'maelstate-request': '1' };
+  const body = JSON.stringify({ lock: 'a', owner: 'ann', first_incomplete: 1 });
+  const request = new Request('http://localhost/acquire', { method: 'POST', headers, body });
+  const response = await served.fetch(request, () => true);
+  expect(await response.json()).toMatchObject({
+    code: 12,
+    text: expect.stringContaining('--generation-0'),
+  });
+  expect(await served.holders()).toEqual({ holders: {} });
+  await served.close();
+});
+
 test('requests without a client ID share no session across a restart', async () => {
   let holders: unknown;
   for (const owner of ['ann', 'bob']) {

@@ -66,6 +66,14 @@ export class List<T> {
     return this.#storage === other.#storage ? Math.min(this.length, other.length) : 0;
   }
 
+  /** @internal Returns a function that invalidates the lists that were appended to this one since. */
+  markStorage(): () => void {
+    const storage = this.#storage;
+    const { items, text, encoded } = storage;
+    const { length } = items;
+    return () => void (Object.assign(storage, { text, encoded }).items.length = length);
+  }
+
   /** Returns the items as a new array. */
   toJSON(): T[] {
     return this.#storage.items.slice(0, this.length);

@@ -1,5 +1,6 @@
 import type { Json, PersistedData } from 'maelstate';
 import type { ReplicatedService } from './service.ts';
+import { findSnapshotLoss } from './service/compare-states.ts';
 import {
   type Applied,
   applyEntry,
@@ -14,6 +15,8 @@ import { initialPersistent, recoverRaftState, createDiskSnapshot } from './state
 /**
  * Creates a backup of a node's applied state, in the form of a snapshot that can bootstrap a new
  * cluster. The backup omits the old cluster's votes, membership, and client sessions.
+ *
+ * @throws Error if the backup would restore another state.
  */
 export function createBackup(
   source: Pick<Applied, 'index' | 'term' | 'state' | 'versions'> & Partial<Applied>,
@@ -23,6 +26,8 @@ export function createBackup(
   const clients = evictClientSessions(source);
   const persistent = { ...initialPersistent, currentTerm: term, log: RaftLog.after(index, term) };
   const applied = { ...createInitialApplied(service), index, term, state, versions, clients };
+  const loss = findSnapshotLoss(applied, service);
+  if (loss) throw createOperatorError(`Cannot create a backup, because ${loss}. Fix them first.`);
   return createDiskSnapshot(persistent, applied, service);
 }
 

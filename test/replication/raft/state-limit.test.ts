@@ -80,10 +80,10 @@ describe('the state size limit', () => {
     const node = startNode(texts, { nodeIds: ['n0'], options: { maxState: 100 * KB } });
     const first = { type: 'put', name: 'first', text, msg_id: 1, first_incomplete: 1 };
     await node.ask({ type: 'count' }); // Wait for the election.
-    await node.tell(first, 'c2');
+    await node.tell(first, 'c2--generation-0');
     await node.ask({ type: 'remove', name: 'first' });
     const count = await fill(node);
-    await node.tell({ ...first, repeated_after_ms: 1 }, 'c2');
+    await node.tell({ ...first, repeated_after_ms: 1 }, 'c2--generation-0');
     expect(node.sent.map(({ body }) => body.type)).toEqual(['put_ok', 'put_ok']);
     expect(await node.ask({ type: 'put', name: 'new', text, repeated_after_ms: 0 })).toMatchObject({
       code: 0,

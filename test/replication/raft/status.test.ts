@@ -19,7 +19,7 @@ it('Raft status reports the leader, the members, and the lag of each follower', 
     stateLength: 16,
     divergences: 0,
     maxStateLength: 400_000_000,
-    versions: { engine: 4, service: 1 },
+    versions: { engine: 5, service: 1 },
   };
   const status = (id: string) => linKv.status(scenario.getSnapshot(id) as AnyMachineSnapshot);
   expect(status('n0')).toEqual({

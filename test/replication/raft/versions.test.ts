@@ -79,7 +79,7 @@ describe('version negotiation', () => {
   it('starts a new cluster at the latest versions', () => {
     const { versions, play } = startCluster(parseNodeArguments(version2, []));
     expect(play('ask n0 clear 1 1', 'settle')).toContain('n0 → c1 clear_ok');
-    expect(versions()).toEqual(ids.map(() => ({ engine: 4, service: 2 })));
+    expect(versions()).toEqual(ids.map(() => ({ engine: 5, service: 2 })));
   });
 
   it('records the engine version and the members in the first entry, even if no peer has reported its versions', () => {
@@ -102,7 +102,7 @@ describe('version negotiation', () => {
     upgrade('n2', parseNodeArguments(version2, []));
     expect(play('ask n1 clear 1 1')).toContain('n1 → c1 error code 11');
     play('ask n1 write 1 2', 'settle');
-    expect(versions()).toEqual(ids.map(() => ({ engine: 4, service: 1 })));
+    expect(versions()).toEqual(ids.map(() => ({ engine: 5, service: 1 })));
 
     upgrade('n0', parseNodeArguments(version2, []));
     play(...elect, 'ask n1 write 1 3', ...advanceAll(100), ...advanceAll(100));
@@ -111,7 +111,7 @@ describe('version negotiation', () => {
       [1, 2],
       [2, 3],
     ];
-    expect(versions()).toEqual(ids.map(() => ({ engine: 4, service: 2 })));
+    expect(versions()).toEqual(ids.map(() => ({ engine: 5, service: 2 })));
     expect(applied().map((nodeApplied) => nodeApplied?.state)).toEqual(ids.map(() => notes));
 
     play('restart n2', ...elect);

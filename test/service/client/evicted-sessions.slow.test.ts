@@ -117,7 +117,7 @@ async function startCounter(options: object = {}) {
   const forward = (path: string, init: RequestInit) =>
     service.fetch(new Request(`http://localhost${path}`, init), () => true);
   const addAs = (client: string) => {
-    const headers = { 'maelstate-client': client, 'maelstate-request': '1' };
+    const headers = { 'maelstate-client': `${client}--generation-0`, 'maelstate-request': '1' };
     return forward('/add', { method: 'POST', headers, body: '{"by":0,"first_incomplete":1}' });
   };
   const evictAll = async () => {

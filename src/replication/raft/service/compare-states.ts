@@ -1,46 +1,65 @@
 import { copyJson, hasToJson } from '../../../node/wire/json/copy-json.ts';
+import { getDataKeys } from '../../collections/freeze.ts';
 import { getValueKind } from '../../collections/value-kind.ts';
 import type { ReplicatedService } from '../service.ts';
 import { type Applied, deserializeApplied, serializeApplied } from '../state/applied.ts';
+import { getDefinitionForVersion } from './definitions.ts';
 
 /** Returns whether two states have the same data. Only `save` can see the data of a class instance. */
 export function isSameState(service: ReplicatedService, a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const [first, second] = service.hasCustomSave ? [service.save(a), service.save(b)] : [a, b];
-  return isContained(first, second) && isContained(second, first);
+  return findDifference(first, second) === undefined;
 }
 
 /** Returns what a snapshot of the applied state would restore. */
 export const copyViaSnapshot = (applied: Applied, service: ReplicatedService): Applied =>
   deserializeApplied(copyJson(serializeApplied(applied, service)), service);
 
-/** Returns whether a custom `save` and `restore` reproduce the applied state without throwing. */
-export function survivesSnapshot(applied: Applied, service: ReplicatedService): boolean {
+/** Describes the problem if a custom `save` and `restore` don't reproduce the applied state. */
+export function findSnapshotLoss(applied: Applied, service: ReplicatedService): string | undefined {
+  const definition = getDefinitionForVersion(service, applied.versions.service);
+  if (!definition.hasCustomFormat || definition.isTrusted) return undefined;
+  const problem = "`save` and `restore` don't reproduce";
   try {
-    return isContained(applied.state, copyViaSnapshot(applied, service).state);
-  } catch {
-    return false;
+    const { state } = copyViaSnapshot(applied, service);
+    const path = findDifference(applied.state, state);
+    if (path !== undefined) return `${problem} state${path}`;
+    const isSame = !definition.hasMutableParts() || isSameState(definition, applied.state, state);
+    return isSame ? undefined : `${problem} a private field of the state`;
+  } catch (error) {
+    return `${problem} the state (${error})`;
   }
 }
 
-/** Compares classes and contents at every depth. The objects in `other` may have more properties. */
-function isContained(value: any, other: any, pairs = new Map<object, object>()): boolean {
-  if (value === other || Object.is(value, other)) return true;
-  if (typeof value !== 'object' || typeof other !== 'object' || !value || !other) return false;
-  if (pairs.get(value) === other) return true; // A cycle
-  pairs.set(value, other);
+/** Compares classes and contents at every depth. Returns the path of a difference, such as `.a.b`. */
+export function findDifference(
+  value: any,
+  other: any,
+  pairs?: Map<object, object>,
+): string | undefined {
+  if (value === other || Object.is(value, other)) return undefined;
+  if (typeof value === 'function' && typeof other === 'function') return undefined;
+  if (typeof value !== 'object' || typeof other !== 'object' || !value || !other) return '';
+  if (pairs?.get(value) === other) return undefined; // A cycle
   const kind = getValueKind(value);
-  if (kind !== getValueKind(other)) return false;
-  if (kind === 'other' && value.constructor !== other.constructor) return false;
+  if (kind !== getValueKind(other)) return '';
+  if (kind === 'other' && value.constructor !== other.constructor) return '';
+  const findAt = (key: unknown, a: unknown, b: unknown) => {
+    if (typeof a === 'object') (pairs ??= new Map()).set(value, other);
+    const path = findDifference(a, b, pairs);
+    return path === undefined ? path : `.${key}${path}`;
+  };
+  let path: string | undefined;
   if (kind === 'VersionedMap') {
-    const changes = [...value.differences(other)];
-    return value.size === other.size && changes.every(([, b, a]) => isContained(a, b, pairs));
+    for (const [key, b, a] of value.differences(other)) path ??= findAt(key, a, b);
+    return path ?? (value.size === other.size ? undefined : '');
   }
-  const [contents, otherContents] = [getContents(value), getContents(other)];
-  if (Array.isArray(contents) && contents.length !== otherContents.length) return false;
-  return Object.keys(contents).every((key) =>
-    isContained(contents[key], otherContents[key], pairs),
-  );
+  const [a, b] = [getContents(value), getContents(other)];
+  if (Array.isArray(a) && a.length !== b.length) return '';
+  for (const key of getDataKeys(a)) path ??= findAt(key, a[key], b[key]);
+  if (kind === 'object') for (const key in b) if (!(key in a)) path ??= findAt(key, a[key], b[key]);
+  return path;
 }
 
 /** Exposes the contents of values such as maps and dates as properties. */

@@ -32,7 +32,14 @@ export class ListHistory {
     const ids = Object.fromEntries(idFields.map((name) => [name, id]));
     const body = { ...fields, ...ids, msg_id: 1 };
     const minLength = this.#knownLength;
-    const operation = { client: `c${id}`, id, body, minLength, attempts: 0, replies: [] };
+    const operation = {
+      client: `c${id}--generation-0`,
+      id,
+      body,
+      minLength,
+      attempts: 0,
+      replies: [],
+    };
     this.#operations.set(operation.client, operation);
     return operation;
   }

@@ -83,7 +83,7 @@ const clipErrorText = (text: string): string =>
 
 /**
  * Assumed upper bound on the time from sending a request to appending it to the log, in
- * milliseconds. Only a client without a generation depends on it. See `session-generations.ts`.
+ * milliseconds. Only a client without a generation, in an older entry, depends on it. See `session-generations.ts`.
  */
 const MAX_TRANSIT_MS = 10_000;
 

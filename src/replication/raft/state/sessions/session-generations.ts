@@ -1,5 +1,5 @@
 /*
- * A client's ID can end with a generation: the cluster time of the latest eviction of sessions that the
+ * A client's ID ends with a generation: the cluster time of the latest eviction of sessions that the
  * client knows, or 0. Such an ID can open a session only until the next eviction. It therefore
  * never has a second session, and no attempt applies twice, however late it arrives.
  *
