@@ -1,6 +1,6 @@
 import type { Json, PersistedData } from 'maelstate';
 import type { ReplicatedService } from './service.ts';
-import { findSnapshotLoss } from './service/compare-states.ts';
+import { findSnapshotLoss } from './service/snapshot-check.ts';
 import {
   type Applied,
   applyEntry,

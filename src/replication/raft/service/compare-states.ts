@@ -1,35 +1,13 @@
-import { copyJson, hasToJson } from '../../../node/wire/json/copy-json.ts';
+import { hasToJson } from '../../../node/wire/json/copy-json.ts';
 import { getDataKeys } from '../../collections/freeze.ts';
 import { getValueKind } from '../../collections/value-kind.ts';
 import type { ReplicatedService } from '../service.ts';
-import { type Applied, deserializeApplied, serializeApplied } from '../state/applied.ts';
-import { getDefinitionForVersion } from './definitions.ts';
 
 /** Returns whether two states have the same data. Only `save` can see the data of a class instance. */
 export function isSameState(service: ReplicatedService, a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const [first, second] = service.hasCustomSave ? [service.save(a), service.save(b)] : [a, b];
   return findDifference(first, second) === undefined;
-}
-
-/** Returns what a snapshot of the applied state would restore. */
-export const copyViaSnapshot = (applied: Applied, service: ReplicatedService): Applied =>
-  deserializeApplied(copyJson(serializeApplied(applied, service)), service);
-
-/** Describes the problem if a custom `save` and `restore` don't reproduce the applied state. */
-export function findSnapshotLoss(applied: Applied, service: ReplicatedService): string | undefined {
-  const definition = getDefinitionForVersion(service, applied.versions.service);
-  if (!definition.hasCustomFormat || definition.isTrusted) return undefined;
-  const problem = "`save` and `restore` don't reproduce";
-  try {
-    const { state } = copyViaSnapshot(applied, service);
-    const path = findDifference(applied.state, state);
-    if (path !== undefined) return `${problem} state${path}`;
-    const isSame = !definition.hasMutableParts() || isSameState(definition, applied.state, state);
-    return isSame ? undefined : `${problem} a private field of the state`;
-  } catch (error) {
-    return `${problem} the state (${error})`;
-  }
 }
 
 /** Compares classes and contents at every depth. Returns the path of a difference, such as `.a.b`. */

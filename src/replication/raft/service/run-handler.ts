@@ -1,11 +1,22 @@
 import { isRpcError } from 'maelstate';
 import { callHandler, discardPromise, HandlerFailure } from '../../call-handler.ts';
 import type { ApplyResult, ReplicatedService } from '../service.ts';
-import type { Applied } from '../state/applied.ts';
 import { getOwnProperty } from '../state/get-own-property.ts';
 import { findDifference, isSameState } from './compare-states.ts';
 import { StateViews } from './state-view.ts';
-import { areWritesChecked, isStateFrozen } from './versions.ts';
+import { areWritesChecked, isStateFrozen, type Versions } from './versions.ts';
+
+/** The part of the applied state that running a handler reads and updates. */
+export interface HandlerState {
+  /** Index of the last applied entry (`lastApplied` in the Raft paper). */
+  index: number;
+  /** The service state. */
+  state: unknown;
+  /** The engine and service versions that all nodes support. */
+  versions: Versions;
+  /** For request types that read much of the state, the index from which a trial is due again. */
+  nextTrials?: Readonly<Record<string, number>>;
+}
 
 /** Calls a handler. In a trial, the result is discarded. */
 type Run = (state: unknown, isTrial: boolean) => ApplyResult;
@@ -19,7 +30,7 @@ const SAVED_ENTRIES = 10_000;
 
 /** Runs the handler of a write or an alarm, and adopts its new state unless that breaks a rule. */
 export function runHandler(
-  applied: Applied,
+  applied: HandlerState,
   service: ReplicatedService,
   type: string,
   run: Run,
@@ -32,7 +43,7 @@ export function runHandler(
   return outcome;
 }
 
-function runChecked(applied: Applied, service: ReplicatedService, type: string, run: Run) {
+function runChecked(applied: HandlerState, service: ReplicatedService, type: string, run: Run) {
   const { state: before, versions } = applied;
   const isChecked = areWritesChecked(versions);
   const outcome = isChecked ? runAfterTrial(applied, type, run) : run(before, false);
@@ -50,7 +61,7 @@ function runChecked(applied: Applied, service: ReplicatedService, type: string, 
 }
 
 /** Runs a handler on a view of the state first, which reveals a lost write or a random reply. */
-function runAfterTrial(applied: Applied, type: string, run: Run): ApplyResult {
+function runAfterTrial(applied: HandlerState, type: string, run: Run): ApplyResult {
   const { state, index, nextTrials = {} } = applied;
   const due = getOwnProperty(nextTrials, type) ?? -Infinity;
   if (index < due) return run(state, false);

@@ -5,7 +5,6 @@ import { getOwnProperty } from '../../state/get-own-property.ts';
 import type { OutgoingRepair } from '../../state/leader-state.ts';
 import type { RaftState } from '../../state/raft-state.ts';
 import { SnapshotChunker } from '../../state/snapshot-chunker.ts';
-import { canTakeSnapshot } from '../apply.ts';
 import { setFollowerState } from '../replicators.ts';
 import type { RaftStep } from '../step.ts';
 
@@ -29,7 +28,6 @@ export function continueRepair(
     return;
   }
 
-  if (!follower.repair && !canTakeSnapshot(step)) return;
   const repair = follower.repair ?? startRepair(step);
   const offset = progress.index === repair.index ? progress.received : 0;
   const isInFlight = offset === repair.offset && state.now() - repair.sentAt < tunables.retryMs;

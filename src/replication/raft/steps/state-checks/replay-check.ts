@@ -5,13 +5,17 @@ import { createOperatorError } from '../../state/operator-error.ts';
 import type { ReplayDigest } from '../../state/persistent.ts';
 import { addStateSummaries, computeStateDiff } from '../../state/size/state-summary.ts';
 import { updateDisk } from '../persistence.ts';
-import type { RaftStep } from '../step.ts';
+import type { ReplicatedService } from '../../service.ts';
+import type { RaftState } from '../../state/raft-state.ts';
 
 /*
  * Replay check. A restart runs the handlers again, which may have been edited or may not be
  * deterministic. A node therefore stores a digest of what its applied entries changed, in a record
  * that it writes anyway, and stops if a replay gives another digest.
  */
+
+/** The part of a `RaftStep` that the check uses. */
+type Step = { state: RaftState; service: ReplicatedService };
 
 /** A digest waits until the entries since the last one pay for the values that it visits. */
 const VALUES_PER_ENTRY = 20;
@@ -21,7 +25,7 @@ const VALUES_PER_ENTRY = 20;
  *
  * @param extraValues How many more values it may visit than those entries pay for.
  */
-export function recordDigest(step: RaftStep, extraValues: number): void {
+export function recordDigest(step: Step, extraValues: number): void {
   const { hasDisk, applied, disk } = step.state;
   const { digested } = disk;
   const entries = applied.index - digested.index;
@@ -31,11 +35,12 @@ export function recordDigest(step: RaftStep, extraValues: number): void {
   const isSaved = step.service.hasMutableParts();
   const from = isSaved || !('state' in digested) ? undefined : digested.index;
   const value = advanceDigest(step, { from, isSaved });
-  step.persist({ digest: { index: applied.index, from, value, ...(isSaved && { isSaved }) } });
+  const digest = { index: applied.index, from, value, ...(isSaved && { isSaved }) };
+  step.state.persistent = { ...step.state.persistent, digest };
 }
 
 /** @throws Error if the entry that was just applied gave another state than before the restart. */
-export function verifyDigest(step: RaftStep, digest: ReplayDigest): void {
+export function verifyDigest(step: Step, digest: ReplayDigest): void {
   const { index, from, value } = digest;
   // A snapshot may have replaced the first entries that the digest covers.
   const isComparable = from === undefined || from === step.state.disk.digested.index;
@@ -48,7 +53,7 @@ export function verifyDigest(step: RaftStep, digest: ReplayDigest): void {
 }
 
 /** Computes a digest of the applied state, which becomes the base of the next digest. */
-function advanceDigest(step: RaftStep, { from, isSaved }: Partial<ReplayDigest>): number {
+function advanceDigest(step: Step, { from, isSaved }: Partial<ReplayDigest>): number {
   const { applied, disk, size } = step.state;
   const { state, index } = applied;
   // The size scan hashes the same changes, so whichever runs second starts from the other's result.
