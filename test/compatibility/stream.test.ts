@@ -43,7 +43,7 @@ async function load(messages: Messages) {
 }
 
 describeOnNats('the JetStream stream of a gossip service', () => {
-  test.each([1, 2, 3])('opens whole in format %i', async (format) => {
+  test.each([1, 2, 3, 4])('opens whole in format %i', async (format) => {
     const large = 'é'.repeat(600);
     const keys = Object.entries({ batched: 'b', copied: 'c', kept: 'new', large });
     const items = ['batched', 'copied', 'first', large];
@@ -53,7 +53,7 @@ describeOnNats('the JetStream stream of a gossip service', () => {
   test('is rejected in a newer format', async () => {
     const newer = readFixture(2).map(([subject, text]) => [
       subject,
-      text.replace('"format":2', '"format":4'),
+      text.replace('"format":2', '"format":5'),
     ]);
     await expect(load(newer as Messages)).rejects.toThrow('needs a newer release');
   });

@@ -119,6 +119,16 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
     expect(await readAfterStart()).toBeUndefined();
   });
 
+  test('compacts the stream although each process runs only briefly', async () => {
+    const server = await startServer();
+    for (let run = 0; run < 16; run++) {
+      const map = await serve(sharedMap(), alone(server));
+      await map.set('key', `${run}`.padEnd(200_000)).finally(map.close);
+    }
+    const { state } = await withStreams<any>(server, (streams) => streams.info('maelstate-app'));
+    expect(state.bytes).toBeLessThan(4e6);
+  });
+
   const memberships: Partial<AppOptions>[] = [{ id: 'n1', nodes: ['n0', 'n1'] }, { nodes: 'auto' }];
   test.each(some(memberships, 1))(
     'loses no write if its only process is killed: %j',

@@ -11,7 +11,7 @@ import {
   raiseToClock,
 } from '../../../src/replication/gossip/crdts/replicated-values.ts';
 import { createLogExport } from '../../../src/replication/gossip/storage/log-export.ts';
-import { JetStream } from '../../../src/service/gossip/stream/jetstream.ts';
+import { FullError, JetStream } from '../../../src/service/gossip/stream/jetstream.ts';
 import { StreamReader } from '../../../src/service/gossip/stream/stream-reader.ts';
 import { StreamWriter } from '../../../src/service/gossip/stream/stream-writer.ts';
 import { runs } from '../../support/runs.ts';
@@ -32,30 +32,37 @@ function connect(server: SimulatedJetStream, request: Function, maxPayload = 160
     logExport: createLogExport(map),
     getLog: () => node.log,
     isShuttingDown: () => false,
+    hasOldPeer: (): boolean => false,
     merge: ({ state, ranges }: any) =>
       void (node.log = state
         ? mergeMapState(node.log, parseStreamedState(state)!)
         : node.log.merge(ranges)),
   };
   const reader = new StreamReader(stream, node);
-  /** Publishes a copy, and calls `pause` between its pieces. */
+  /** Publishes a copy, and calls `pause` between its pieces. Returns whether the stream has all. */
   async function post(range: any, pause = async () => {}) {
     const { name, chunks } = encodeCopy(node.owner, range, wire);
+    let isStored = true;
     for (const chunk of chunks) {
       const [header, data] =
         'header' in chunk ? [`Maelstate-Part: ${chunk.header}`, chunk.data] : ['', chunk];
-      server.handle(getCopySubject('test', 'stored', name), header, Buffer.from(data));
+      const subject = getCopySubject('test', 'stored', name);
+      if ('error' in (server.handle(subject, header, Buffer.from(data)) as object))
+        isStored = false;
       await pause();
     }
+    return isStored;
   }
   return { node, reader, post, writer: new StreamWriter(stream, node, reader) };
 }
 
 /** Runs processes that append, post, compact, delete, and fail, with their requests in a random order. */
-async function run(seed: number, acceptsEveryCheckpoint = false) {
+async function run(seed: number, acceptsEveryCheckpoint = false, isLargeMap = false) {
   const random = createRandom(seed);
   const server = Object.assign(new SimulatedJetStream('working'), { acceptsEveryCheckpoint });
   server.messages = [];
+  if (isLargeMap) server.capacity = random.int(400_000, 2_000_000);
+  const seen = { additions: 0, full: 0 };
   async function pause() {
     for (let turns = random.int(0, random.chance(0.05) ? 3000 : 20); turns > 0; turns--)
       await undefined;
@@ -68,9 +75,10 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
       // A request that times out can still take effect later.
       if (random.chance(failureRate)) throw new Error('timeout');
       const body = await response.finally(pause);
+      if (subject.endsWith('.checkpoint') && data.includes('additions')) seen.additions++;
       return { json: () => body };
     }
-    return connect(server, request);
+    return connect(server, request, isLargeMap ? 40_000 : 1600);
   }
 
   /** Each write has its own key, and every fourth one also deletes the previous key of its origin. */
@@ -91,15 +99,14 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
     for (let life = 0; life < 3; life++) {
       const [{ node, reader, writer, post }, origin] = [createProcess(1 / 100), `${name}:${life}`];
       for (let upTo = 1; upTo <= 8; upTo++) {
-        const isLarge = random.chance(0.07);
-        const change = { [`${origin}/${upTo}`]: 'x'.repeat(isLarge ? 1200 : 20) };
+        const length = random.chance(isLargeMap ? 0.4 : 0.07) ? (isLargeMap ? 30_000 : 1200) : 20;
+        const change = { [`${origin}/${upTo}`]: 'x'.repeat(length) };
         if (upTo % 4 === 0) change[`${origin}/${upTo - 1}`] = undefined!;
         const range = { origin, upTo, values: [map.entryOf(node.log, change, origin)!] };
         node.log = node.log.merge([range]);
         if (random.chance(0.1)) node.log = node.log.dropThrough(node.log.version());
         if (reader.view && random.chance(0.5)) {
-          await post(range);
-          if ((stored[origin] ?? 0) === upTo - 1) stored[origin] = upTo;
+          if ((await post(range)) && (stored[origin] ?? 0) === upTo - 1) stored[origin] = upTo;
           continue;
         }
         try {
@@ -108,8 +115,10 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
           stored[origin] = upTo;
           if (random.chance(0.3)) await writer.compact(() => true);
           await writer.purgeReplaced();
+          await writer.reserve();
         } catch (error) {
-          if ((error as Error).message !== 'timeout') throw error;
+          if (error instanceof FullError) seen.full++;
+          else if ((error as Error).message !== 'timeout') throw error;
         }
         if (random.chance(0.25)) await verify();
       }
@@ -117,15 +126,22 @@ async function run(seed: number, acceptsEveryCheckpoint = false) {
   }
   await Promise.all(['a', 'b', 'c'].map(work));
   await verify();
-  return server.checkpoints.rejected;
+  return { ...seen, rejected: server.checkpoints.rejected };
 }
 
 const seeds = Array.from({ length: runs(10, 500) }, (_, index) => index + 1);
 
 test('a stream keeps every stored entry while processes write checkpoints concurrently and fail', async () => {
   let rejected = 0;
-  for (const seed of seeds) rejected += await run(seed);
+  for (const seed of seeds) rejected += (await run(seed)).rejected;
   expect(rejected).toBeGreaterThan(seeds.length);
+});
+
+test('a stream keeps every stored entry while it fills up with large values', async () => {
+  const results = [];
+  for (const seed of seeds) results.push(await run(seed, false, true));
+  expect(results.some(({ additions }) => additions > 0)).toBe(true);
+  expect(results.some(({ full }) => full > 0)).toBe(true);
 });
 
 test('a stream loses entries if the server accepts every checkpoint', async () => {
@@ -223,3 +239,91 @@ test('an old value gets one erasure, even if checkpoints without filler have rep
   await writer.purgeReplaced();
   expect(countFiller()).toBe(0);
 });
+
+/** Returns a hub that writes like a service: it publishes each change, and then syncs the stream. */
+async function startHub(capacity: number) {
+  const { server, request } = startServer();
+  server.capacity = capacity;
+  const hooks = { onRequest(_subject: string) {} };
+  const send = (subject: string, data: Buffer, options: object) => {
+    hooks.onRequest(subject);
+    return request(subject, data, options);
+  };
+  const { node, reader, writer, post } = connect(server, send, 200_000);
+  async function change(values: Record<string, string | undefined>) {
+    const entry = map.entryOf(raiseToClock(node.log, Date.now), values as any, 'a:0')!;
+    const range = { origin: 'a:0', upTo: node.log.count('a:0') + 1, values: [entry] };
+    node.log = node.log.merge([range]);
+    await post(range);
+  }
+  /** Returns whether the stream has every entry. */
+  async function sync() {
+    try {
+      await reader.read();
+      await writer.append();
+      if (writer.isCheckpointDue(true)) await writer.compact(() => true);
+    } catch (error) {
+      if (!(error instanceof FullError)) throw error;
+    }
+    await writer.purgeReplaced();
+    await writer.reserve();
+    return writer.countMissing() === 0;
+  }
+  async function listStoredKeys() {
+    const heir = connect(server, request, 200_000);
+    await heir.reader.read();
+    return Object.keys(heir.node.log.values.toObject());
+  }
+  await sync();
+  return { server, node, hooks, change, sync, listStoredKeys };
+}
+
+test.each([
+  { kept: 0, isBurst: true },
+  { kept: 0, isBurst: false },
+  { kept: 30, isBurst: false },
+])('a full stream recovers when its data has shrunk: %j', async ({ kept, isBurst }) => {
+  const { change, sync, listStoredKeys } = await startHub(5e6);
+  for (let index = 0; index < 120; index++) {
+    await change({ [index]: 'x'.repeat(50_000) });
+    if (!isBurst) await sync();
+  }
+  expect(await sync()).toBe(false);
+  for (let index = kept; index < 120; index++) await change({ [index]: undefined });
+  expect(await sync()).toBe(true);
+  expect(await listStoredKeys()).toHaveLength(kept);
+});
+
+test("a full stream recovers although a killed writer's parts have taken its reserve", async () => {
+  const { server, change, sync, listStoredKeys } = await startHub(1e6);
+  const reserve = server.messages!.filter(({ subject }) => subject.endsWith('reserve'));
+  for (const part of reserve.slice(1)) part.subject = 'maelstate.test.all.stored.parts.killed';
+  while (server.bytes <= server.capacity) await change({ key: 'x'.repeat(10_000) });
+  await change({ key: 'x'.repeat(40_000), last: 'x' });
+  expect([await sync(), await sync(), await sync()]).toEqual([false, false, true]);
+  expect(await listStoredKeys()).toEqual(['key', 'last']);
+});
+
+test.each([false, true])(
+  'a large value causes a checkpoint only beside an old peer: %s',
+  async (isOld) => {
+    const { server, node, hooks, change, sync, listStoredKeys } = await startHub(Infinity);
+    await change({ base: 'x'.repeat(2e6) });
+    await sync();
+    node.hasOldPeer = () => isOld;
+    let parts = 0;
+    hooks.onRequest = (subject) => void (parts += Number(subject.includes('.parts.')));
+    await change({ large: 'x'.repeat(150_000) });
+    await change({ later: 'x' });
+    await sync();
+    expect(parts).toBe(isOld ? 23 : 2);
+    server.messages = server.messages!.filter(({ subject }) => !subject.includes('.copies.'));
+    expect(await listStoredKeys()).toEqual(['base', 'large', 'later']);
+
+    node.hasOldPeer = () => true;
+    await sync();
+    expect(
+      server.messages!.findLast(({ subject }) => subject.endsWith('checkpoint'))!.data.toString(),
+    ).toContain('"format":2');
+  },
+);

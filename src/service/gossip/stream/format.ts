@@ -20,16 +20,21 @@ import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
  * - `copies.ORIGIN`: a `Batch` with one range, which its writer has published to all peers. A later message
  *   on `entries` usually repeats it, so that a start doesn't need a request for each write.
  * - `copies.ORIGIN.pieces`: the chunks of such a `Batch` that is too large for one message. The sender in
- *   their header is `ORIGIN@N`, where N is the range's `upTo`. Only these batches have format 3.
+ *   their header is `ORIGIN@N`, where N is the range's `upTo`. These batches have format 3.
  * - `filler`: bytes that make the server start a new file.
+ * - `reserve`: bytes that hold room for the next checkpoint.
  * - `parts.ID`: lines of JSON, cut at any byte. The first line is the checkpoint's version vector. Each
  *   other line is a `RegisterBlock` of a map's state, or else a range. An exact number is a prefixed string.
  *   Format 1 has an entry for each key instead of the blocks, and writes an exact number as a number.
- * - `checkpoint`: a `Checkpoint`.
+ *   The parts of an `Addition` have only one line, which is a range.
+ * - `checkpoint`: a `Checkpoint`. It has format 4 if it has `additions`.
  */
 
 /** Raise this, and add a fixture, if a reader of the current format would misread a message. */
-export const STREAM_FORMAT = 3;
+export const STREAM_FORMAT = 4;
+
+const PIECES_FORMAT = 3;
+export const ADDITIONS_FORMAT = 4;
 
 /** The format of the messages that the last release reads too. */
 const SHARED_FORMAT = 2;
@@ -53,10 +58,28 @@ export interface Batch extends Header {
   ranges: EntryRange[];
 }
 
+/** The messages on `parts.ID`. */
+export interface Parts {
+  id: string;
+  first: number;
+  count: number;
+  bytes: number;
+}
+
+/** One entry that is too large for a batch. */
+export interface Addition extends Parts {
+  origin: string;
+  upTo: number;
+  /** The writer's system time. */
+  at: number;
+}
+
 export interface Checkpoint extends Header {
   /** The checkpoint replaces every message up to this one. */
   through: number;
-  parts: { id: string; first: number; count: number; bytes: number };
+  parts: Parts;
+  /** Each of these has been added by a new copy of this record, which the server orders with checkpoints. */
+  additions?: Addition[];
   /**
    * Since when the server's files may hold a value that no read can return, or `null` if they have none.
    * The last release omits this.
@@ -88,7 +111,7 @@ export function encodeCopy(owner: Owner, range: EntryRange, wire: NatsTransport)
   const { origin, upTo } = range;
   const data = Buffer.from(encodeMessage(owner, { ranges: [range] }));
   if (data.length <= getMaxBytes(wire)) return { name: origin, chunks: [data] };
-  const large = Buffer.from(encodeMessage(owner, { format: STREAM_FORMAT, ranges: [range] }));
+  const large = Buffer.from(encodeMessage(owner, { format: PIECES_FORMAT, ranges: [range] }));
   const chunks = new MessageChunker(`${origin}@${upTo}`).split(large, getMaxBytes(wire));
   return { name: `${origin}.pieces`, chunks };
 }

@@ -60,6 +60,8 @@ export interface StreamState {
   isUnreplicated: boolean;
 }
 
+export const countReserve = ({ counts }: StreamState): number => counts.reserve ?? 0;
+
 /** A stream's name has at most 255 characters. */
 function getStreamName(cluster: string): string {
   if (cluster.length <= 200) return NAME_PREFIX + cluster;
@@ -227,15 +229,15 @@ export class JetStream {
   }
 
   /** Whether the account requires a `max_bytes`, and the stream may soon reach it. */
-  needsToGrow({ bytes, config }: StreamState): boolean {
+  needsToGrow({ bytes, config }: StreamState, fillerBytes: number): boolean {
     const limits = this.#account && getLimits(this.#account, config.num_replicas);
     if (!limits?.max_bytes_required) return false;
     const isAtLimit = config.max_bytes >= toLimit(limits.storage_max_stream_bytes);
-    return !isAtLimit && 2 * (bytes + this.maxBytes) > toLimit(config.max_bytes);
+    return !isAtLimit && 2 * (bytes + this.maxBytes) + fillerBytes > toLimit(config.max_bytes);
   }
 
-  /** Doubles `max_bytes`, or raises it as far as the account allows. Returns whether it is higher. */
-  async grow(): Promise<boolean> {
+  /** Doubles `max_bytes`, or raises it as far as the account allows. Returns the new size, if any. */
+  async grow(): Promise<number | undefined> {
     const { config } = (await this.inspect())!;
     const allowed = toLimit(
       getLimits(this.#account!, config.num_replicas).storage_max_stream_bytes,
@@ -243,9 +245,9 @@ export class JetStream {
     const size = config.max_bytes;
     for (let step = size; step >= size / 16; step /= 2) {
       const maxBytes = Math.min(Math.ceil(size + step), allowed);
-      if (!(await this.#call('UPDATE', { ...config, max_bytes: maxBytes })).error) return true;
+      if (!(await this.#call('UPDATE', { ...config, max_bytes: maxBytes })).error) return maxBytes;
     }
-    return false;
+    return undefined;
   }
 
   /**

@@ -1,4 +1,5 @@
 import { wallClock } from '../../../node/runtime/process-environment.ts';
+import type { Json } from '../../../node/wire/message.ts';
 import {
   covers,
   type EntryRange,
@@ -8,23 +9,25 @@ import {
 import type { LoadedData } from '../../../replication/gossip/machine/merge-loaded.ts';
 import type { LogExport } from '../../../replication/gossip/storage/log-export.ts';
 import {
+  type Addition,
+  ADDITIONS_FORMAT,
   type Batch,
   type Checkpoint,
   createPartDecoder,
   decodeMessage,
   type Owner,
+  type Parts,
 } from './format.ts';
-import type { JetStream, StoredMessage, StreamState } from './jetstream.ts';
+import { countReserve, type JetStream, type StoredMessage, type StreamState } from './jetstream.ts';
 import { MAX_HISTORY_MS } from '../../../replication/gossip/map/map-storage.ts';
 import { MessageChunker } from '../../../transport/nats/message-chunker.ts';
 
 export const MAX_CONCURRENT_REQUESTS = 8;
 
-/** The cost of a request, in bytes of the tail. It limits the number of messages that a start reads. */
-const REQUEST_BYTES = 8000;
-
 /** A writer that adds no piece for this long has lost its connection, and publishes the batch again. */
 const PIECE_TIMEOUT_MS = 35_000;
+
+const NO_TAIL = { tailCount: 0, tailBytes: 0, unreadBytes: 0 };
 
 /** The node whose log a stream stores. */
 export interface StreamNode {
@@ -35,6 +38,8 @@ export interface StreamNode {
   merge(data: LoadedData): void;
   /** From then on, the process appends its own entries, and starts no other work. */
   isShuttingDown(): boolean;
+  /** Whether a peer may run the last release, which can't read a checkpoint's additions. */
+  hasOldPeer(): boolean;
 }
 
 /** A process's knowledge of the stream. */
@@ -50,8 +55,11 @@ export interface View {
   version: Record<string, number>;
   /** The checkpoint has these entries. */
   checkpointVersion?: VersionVector | undefined;
-  /** The cost of reading the messages after the checkpoint. */
+  /** The batches and additions after the checkpoint, up to `position`. */
+  tailCount: number;
   tailBytes: number;
+  /** The size of this process's batches after `position`. */
+  unreadBytes: number;
   /** Set if a batch lacked its last pieces at `position`: the monotonic time until which they may follow. */
   incompleteUntil?: number;
   /** Since when the stream may hold a value that no read can return. */
@@ -81,7 +89,7 @@ export class StreamReader {
    * @throws UsageError if the stream belongs to another service or release.
    */
   async read(beforeDownload?: () => Promise<void>): Promise<void> {
-    for (let known = this.view; ; known = undefined) {
+    for (let known = this.view; ;) {
       const state = await this.#stream.inspect();
       if (!state) return void (this.view = undefined);
       if (known && !isIntact(known, state)) known = undefined;
@@ -89,10 +97,17 @@ export class StreamReader {
       const view = known
         ? { ...known, state, version: { ...known.version } }
         : await this.#readCheckpoint(state, beforeDownload);
-      const isComplete = view.position >= 0;
-      if (isComplete) await this.#readTail(view);
+      // An addition can depend on batches that are newer than `state`.
+      if (view.checkpoint?.additions && view.checkpointSeq > state.last) continue;
+      const isComplete = view.position >= 0 && (await this.#readTail(view));
       // The writer of a newer checkpoint may have erased messages before they were read.
-      if (((await this.#stream.getLast('checkpoint'))?.seq ?? 0) !== view.checkpointSeq) continue;
+      const last = await this.#stream.getLast('checkpoint');
+      if ((last?.seq ?? 0) !== view.checkpointSeq) {
+        const checkpoint = last && this.#decode<Checkpoint>(last);
+        const isCopy = checkpoint && checkpoint.parts.id === known?.checkpoint?.parts.id;
+        known = isCopy ? { ...known!, checkpoint, checkpointSeq: last!.seq } : undefined;
+        continue;
+      }
       if (isComplete && covers(this.#node.getLog(), view.version)) return void (this.view = view);
       throw new Error(
         `the stream is damaged. If a running process has the data, it stores that again after you run: nats stream rm ${this.#stream.name}`,
@@ -114,7 +129,8 @@ export class StreamReader {
 
   /** Adds a message on `entries` to the view's tail. */
   addToTail(view: View, ranges: readonly EntryRange[], bytes: number): void {
-    view.tailBytes += bytes + REQUEST_BYTES;
+    view.tailCount++;
+    view.tailBytes += bytes;
     view.staleAt = Math.min(view.staleAt, this.#node.logExport.getOldestMs?.(ranges) ?? Infinity);
   }
 
@@ -123,22 +139,18 @@ export class StreamReader {
     const message = await this.#stream.getLast('checkpoint');
     const checkpointSeq = message?.seq ?? 0;
     const position = state.first - 1;
-    const empty = { state, checkpointSeq, position, version: {}, tailBytes: 0, staleAt: Infinity };
+    const empty = { state, checkpointSeq, position, version: {}, ...NO_TAIL, staleAt: Infinity };
     const checkpoint = message && this.#decode<Checkpoint>(message);
     // An operator can purge or replace the stream between a checkpoint's parts and its last message.
     if (!checkpoint || checkpoint.parts.first < state.first) return empty;
     if (checkpoint.parts.first >= checkpointSeq) return empty;
 
     const { through, parts, map } = checkpoint;
-    const decode = createPartDecoder(checkpoint.format);
     const isMerged = () => covers(this.#node.getLog(), version!);
     const items: unknown[] = [];
     let version: VersionVector | undefined;
-    for (let [index, seq] = [0, parts.first - 1]; index < parts.count; index++) {
-      const part = await this.#stream.getNext(`parts.${parts.id}`, seq);
-      const decoded = part && (index > 0 || part.seq === parts.first) && decode(part.data);
+    for await (const decoded of this.#readParts(parts, checkpoint.format)) {
       if (!decoded) return { ...empty, position: -1 };
-      seq = part.seq;
       for (const item of decoded) items.push(item);
       if (version || !(version = items.shift() as VersionVector | undefined)) continue;
       if (!isMerged()) await beforeDownload?.();
@@ -161,15 +173,56 @@ export class StreamReader {
     };
   }
 
-  async #readTail(view: View): Promise<void> {
+  /** Yields the items that end in each part, or `undefined` if a part is missing. */
+  async *#readParts(
+    { id, first, count }: Parts,
+    format: number,
+  ): AsyncGenerator<Json[] | undefined> {
+    const decode = createPartDecoder(format);
+    for (let [index, seq] = [0, first - 1]; index < count; index++) {
+      const part = await this.#stream.getNext(`parts.${id}`, seq);
+      if (!part || (index === 0 && part.seq !== first)) return yield undefined;
+      seq = part.seq;
+      yield decode(part.data);
+    }
+  }
+
+  /** Returns an addition's range unless the node has it, or `undefined` if a part is missing. */
+  async #readAddition(view: View, addition: Addition): Promise<EntryRange[] | undefined> {
+    const { origin, upTo, bytes, at } = addition;
+    if ((view.version[origin] ?? 0) !== upTo - 1) return [];
+    view.version[origin] = upTo;
+    this.addToTail(view, [], bytes);
+    view.staleAt = Math.min(view.staleAt, at);
+    const ranges: EntryRange[] = [];
+    if (this.#node.getLog().count(origin) >= upTo) return ranges;
+    for await (const decoded of this.#readParts(addition, ADDITIONS_FORMAT)) {
+      if (!decoded) return undefined;
+      ranges.push(...(decoded as unknown as EntryRange[]));
+    }
+    return ranges;
+  }
+
+  /** Returns `false` if a part is missing. */
+  async #readTail(view: View): Promise<boolean> {
     const { state, position, checkpoint } = view;
     const messages = await this.#scan('entries', position, state.last);
-    const batches = messages.map((message) => this.#decode<Batch>(message).ranges);
-    for (const [index, ranges] of batches.entries()) {
-      this.advance(view, ranges);
-      this.addToTail(view, ranges, messages[index]!.data.length);
+    const additions = checkpoint?.additions?.map((addition) => ({ seq: addition.first, addition }));
+    const batches: EntryRange[][] = [];
+    for (const item of [...messages, ...(additions ?? [])].toSorted((a, b) => a.seq - b.seq)) {
+      if ('addition' in item) {
+        const ranges = await this.#readAddition(view, item.addition);
+        if (!ranges) return false;
+        batches.push(ranges);
+      } else {
+        const { ranges } = this.#decode<Batch>(item);
+        this.advance(view, ranges);
+        this.addToTail(view, ranges, item.data.length);
+        batches.push(ranges);
+      }
     }
     this.#node.merge({ ranges: batches.flat() });
+    view.unreadBytes = 0;
     view.incompleteUntil = 0;
     for (const origin of new Set(state.copyNames.map((name) => name.split('.', 1)[0]!))) {
       const large = state.copyNames.includes(`${origin}.pieces`)
@@ -184,8 +237,10 @@ export class StreamReader {
     }
     view.position = Math.max(position, state.last);
     // Copies and the parts of a failed checkpoint hold values too.
-    if (view.position > (checkpoint ? checkpoint.through + checkpoint.parts.count + 1 : 0))
+    const end = checkpoint ? checkpoint.through + checkpoint.parts.count + 1 : 0;
+    if (view.position > end + countReserve(state))
       view.staleAt = Math.min(view.staleAt, wallClock());
+    return true;
   }
 
   /** Reads an origin's copies backward, because the batches repeat all but the last ones. */

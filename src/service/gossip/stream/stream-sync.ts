@@ -53,12 +53,20 @@ export class StreamSync {
   #isLoading = false;
   /** Set when `flush` no longer retries. */
   #isOverdue = false;
+  #hasWritten = false;
+  /** A stop leaves time for the work that the start has found, or brief processes would never do it. */
+  readonly #isWindingDown = () =>
+    this.#options.isShuttingDown() && (this.#hasWritten || this.#isOverdue);
 
   constructor(options: SyncOptions) {
     const { wire, progress, isHub, log } = (this.#options = options);
     const stream = (this.#stream = new JetStream(wire));
     const reader = (this.#reader = new StreamReader(stream, options));
-    const writer = (this.#writer = new StreamWriter(stream, options, reader));
+    const writer = (this.#writer = new StreamWriter(
+      stream,
+      { ...options, isShuttingDown: this.#isWindingDown },
+      reader,
+    ));
     this.#actor = createActor(streamMachine, {
       clock: realClock,
       input: {
@@ -222,11 +230,13 @@ export class StreamSync {
   /** Only the hub does this, because a late update could lower the size, which drops messages. */
   async #grow(): Promise<void> {
     const state = this.#reader.view?.state;
-    const isDue = this.#options.isHub() && performance.now() >= this.#growAt;
-    if (!isDue || !state || !this.#stream.needsToGrow(state)) return;
-    // If the stream then fills up, the next write reports that.
-    const hasGrown = await this.#stream.grow().catch(() => false);
-    if (!hasGrown) this.#growAt = performance.now() + UNAVAILABLE_RETRY_MS;
+    if (!state || !this.#options.isHub() || performance.now() < this.#growAt) return;
+    while (this.#stream.needsToGrow(state, this.#writer.fillerBytes)) {
+      // If this fails and the stream fills up, the next write reports that.
+      const size = await this.#stream.grow().catch(() => undefined);
+      if (!size) return void (this.#growAt = performance.now() + UNAVAILABLE_RETRY_MS);
+      state.config.max_bytes = size;
+    }
   }
 
   /** Only the hub does this, because concurrent updates could select different servers. */
@@ -252,14 +262,16 @@ export class StreamSync {
   async #write(): Promise<void> {
     const { isHub, isShuttingDown } = this.#options;
     const writer = this.#writer;
-    const isDue = () => !isShuttingDown() && writer.isCheckpointDue(isHub());
+    const isDue = () => !this.#isWindingDown() && writer.isCheckpointDue(isHub());
     try {
       const isResponsible = isHub() || isShuttingDown();
       if (isResponsible || writer.countMissing(this.#versions[0]) > 0) await writer.append();
       if (isDue()) await writer.compact(isDue);
     } finally {
       // This also makes room in a full stream.
-      if (!isShuttingDown()) await writer.purgeReplaced();
+      if (!this.#isWindingDown()) await writer.purgeReplaced();
+      if (isHub()) await writer.reserve();
     }
+    this.#hasWritten = true;
   }
 }

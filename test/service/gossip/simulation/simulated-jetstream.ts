@@ -13,6 +13,8 @@ const fail = (err_code: number, description: string) => ({ error: { err_code, de
 /** The JetStream requests of a gossip service, for one stream. */
 export class SimulatedJetStream {
   mode: JetStreamMode;
+  /** The storage limit. Like a real server, it accepts one message beyond that. */
+  capacity = Infinity;
   /** An injected bug. */
   acceptsEveryCheckpoint = false;
   /** The number of checkpoints that were accepted and rejected. */
@@ -26,6 +28,10 @@ export class SimulatedJetStream {
 
   constructor(mode: JetStreamMode) {
     this.mode = mode;
+  }
+
+  get bytes(): number {
+    return this.messages!.reduce((sum, message) => sum + message.data.length, 0);
   }
 
   purge(): void {
@@ -81,7 +87,7 @@ export class SimulatedJetStream {
     const state = {
       first_seq: messages[0]?.seq ?? (this.#last && this.#last + 1),
       last_seq: this.#last,
-      bytes: messages.reduce((sum, message) => sum + message.data.length, 0),
+      bytes: this.bytes,
       subjects,
     };
     return { created: this.#created, config: { max_bytes: -1, num_replicas: 1 }, state };
@@ -90,7 +96,8 @@ export class SimulatedJetStream {
   #append(messages: Stored[], subject: string, headers: string, data: Buffer): object {
     if (headers.includes('Nats-Expected-Stream'))
       return fail(10_060, 'expected stream does not match');
-    if (this.mode === 'full') return fail(10_023, 'insufficient resources');
+    if (this.mode === 'full' || (this.capacity < Infinity && this.bytes > this.capacity))
+      return fail(10_023, 'insufficient resources');
     const expected = /Last-Subject-Sequence: (\d+)/.exec(headers)?.[1];
     if (expected !== undefined) {
       const last = messages.findLast((message) => message.subject === subject)?.seq ?? 0;
