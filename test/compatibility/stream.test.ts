@@ -42,12 +42,24 @@ async function load(messages: Messages) {
   }
 }
 
+const large = 'é'.repeat(600);
+const expected = [
+  Object.entries({ batched: 'b', copied: 'c', kept: 'new', large }),
+  { value: ['batched', 'copied', 'first', large] },
+  { value: 7 },
+];
+
+test('a backup of streams opens whole in format 1', async () => {
+  const restore = join(import.meta.dirname, 'fixtures/stream-backup-1/backup');
+  const group = await serve(streamServices, { restore, log() {} });
+  const data = [await group.map.entries(), await group.set.read(), await group.counter.read()];
+  await group.close();
+  expect(data).toEqual(expected);
+});
+
 describeOnNats('the JetStream stream of a gossip service', () => {
   test.each([1, 2, 3, 4])('opens whole in format %i', async (format) => {
-    const large = 'é'.repeat(600);
-    const keys = Object.entries({ batched: 'b', copied: 'c', kept: 'new', large });
-    const items = ['batched', 'copied', 'first', large];
-    expect(await load(readFixture(format))).toEqual([keys, { value: items }, { value: 7 }]);
+    expect(await load(readFixture(format))).toEqual(expected);
   });
 
   test('is rejected in a newer format', async () => {

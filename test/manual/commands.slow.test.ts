@@ -23,7 +23,7 @@ const root = join(import.meta.dirname, '../..');
 
 /** Commands that need a browser, more processes, other hosts, or earlier runs. Their own tests cover them. */
 const NEEDS_MORE =
-  /maelstate (member|worker|play .*\.py|(test|explore) .*--nats)| store\/(\w+\/\d|wrong)|HOST(?!:4222)|:\/\/(?!HOST:4222|127\.0\.0\.1:428|localhost:428)|--postgres/;
+  /maelstate (member|worker|play .*\.py|(test|explore) .*--nats)| store\/(\w+\/\d|wrong)|HOST(?!:4222)|:\/\/(?!HOST:4222|127\.0\.0\.1:428|localhost:428)|--postgres|flags\.backup/;
 
 const NAMES_CLONE_FILE = / (bin|machines|test)(\/|$)/;
 

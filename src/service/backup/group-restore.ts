@@ -3,6 +3,7 @@ import { UsageError } from '../../node/wire/usage-error.ts';
 import { isPlainObject } from '../../replication/plain-values.ts';
 import { hasData, readBackup } from './backup.ts';
 import type { StoredService } from '../replica/data-directories.ts';
+import { isStreamBackup } from './stream-backup.ts';
 
 /**
  * Resolves the `restore` option of `serve({ a, b })`. A single path applies to every service.
@@ -31,7 +32,9 @@ export function assignRestoreFiles(
     if (!service) throw new UsageError(`Unknown key "${key}" in restore. ${advice}`);
     const directory = directories?.get(key);
     try {
-      if (directory !== undefined && !hasData(directory, nodeId)) readBackup(file, service.kind);
+      // A gossip service merges its backup, which is safe to repeat.
+      if (directory !== undefined && !hasData(directory, nodeId) && !isStreamBackup(file))
+        readBackup(file, service.kind);
     } catch (error) {
       const reason = (error as Error).message.replace(/\.$/, '');
       throw new UsageError(`Cannot restore "${key}": ${reason}. ${advice}`);

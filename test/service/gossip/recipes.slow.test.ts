@@ -1,7 +1,11 @@
+import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { jetstreamManager } from '@nats-io/jetstream';
+import { connect } from '@nats-io/transport-node';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
+import { sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 import flags from '../../../machines/flags/flags.ts';
 import hits from '../../../machines/g-counter/g-counter.ts';
@@ -57,6 +61,90 @@ describeOnNats("the manual's recipes for gossip services", () => {
     await second.close();
     expect(await (await start()).hits.read()).toEqual({ value: 2 });
     expect(logs.filter((text) => /NATS|JetStream stream \S+:|No peer/.test(text))).toEqual([]);
+  });
+
+  const runCli = (...args: string[]) =>
+    new Promise<{ status: unknown; text: string }>((resolve) => {
+      const bin = join(CURRENT_RELEASE, 'bin/maelstate');
+      execFile(bin, args, { cwd: directory }, (error, stdout, stderr) =>
+        resolve({ status: error?.code ?? 0, text: stdout + stderr }),
+      );
+    });
+
+  async function removeStreams(nats: string, ...names: string[]) {
+    const connection = await connect({ servers: nats });
+    const { streams } = await jetstreamManager(connection);
+    for (const name of names) await streams.delete(name);
+    await connection.close();
+  }
+
+  test('back up, wipe, and restore a cluster that has scaled to zero', async () => {
+    const nats = await startServer();
+    const findArgs = (pattern: RegExp) =>
+      findBlock('gossip.md', pattern)
+        .trim()
+        .replace(/nats:\S+/, nats)
+        .split(' ')
+        .slice(2);
+    const restore = findArgs(/--restore flags.backup/).slice(2);
+    /** Starts a process, sends it one request, and stops it. */
+    async function ask(args: string[], type: string, body = {}) {
+      const node = new ServiceProcess(join(CURRENT_RELEASE, 'bin/flags'), [...args, '--port', '0']);
+      cleanups.push(() => node.end());
+      const address = await node.address();
+      await waitUntil(async () => (await fetch(`${address}/ready`)).ok);
+      const response = await fetch(`${address}/${type}`, {
+        method: 'POST',
+        body: JSON.stringify(body),
+      });
+      return response.json().finally(() => node.end('SIGTERM'));
+    }
+    const plain = restore.slice(0, -2);
+    await ask(plain, 'turn', { flag: 'saved', on: true });
+    expect(await runCli(...findArgs(/--out flags.backup/))).toEqual({
+      status: 0,
+      text: 'Saved a backup of flags to flags.backup\n',
+    });
+    await ask(plain, 'turn', { flag: 'saved', on: false });
+    await removeStreams(
+      nats,
+      /nats stream rm (.+?)`/.exec(readPage('docs/how-to/operations/gossip.md'))![1]!,
+    );
+    for (const args of [[...plain, '--restore', join(directory, 'flags.backup')], plain])
+      expect(await ask(args, 'flags')).toMatchObject({ flags: { saved: true } });
+  });
+
+  test("list and back up a group's services, and reject a wrong backup", async () => {
+    const nats = await startServer();
+    const options = { nats, cluster: 'site', nodes: ['n0'], log() {} };
+    const [services, where] = [{ hits, users: sharedMap() }, ['--nats', nats, '--cluster', 'site']];
+    const large = 'x'.repeat(1_200_000);
+    const site = await serve(services, options);
+    await Promise.all([site.hits.add({ delta: 2 }), site.users.set('ann', large)]);
+    const { status, text } = await runCli('status', ...where).finally(site.close);
+    expect([status, text.trim().split(/\s+/).join(' ')]).toEqual([
+      0,
+      'CLUSTER PROCESSES READY site-hits 1 1 site-users 1 1',
+    ]);
+    const restore = join(directory, 'site.backup');
+    expect((await runCli('backup', ...where, '--out', restore, '--check', restore)).text).toContain(
+      'is a complete backup of site-hits, site-users',
+    );
+    await removeStreams(nats, 'maelstate-site-hits', 'maelstate-site-users');
+    // A repeated restore doesn't count twice.
+    for (const extra of [{ restore }, {}, { restore }]) {
+      const restored = await serve(services, { ...options, ...extra });
+      const data = [await restored.hits.read(), (await restored.users.get('ann')) === large];
+      await restored.close();
+      expect(data).toEqual([{ value: 2 }, true]);
+    }
+
+    const start = (cluster: string) =>
+      serve(hits, { ...options, cluster, jetstream: false, restore });
+    await expect(start('other')).rejects.toThrow('has no data of cluster "other"');
+    await expect(start('site-users')).rejects.toThrow(/Cannot restore .* holds the map/);
+    writeFileSync(restore, readFileSync(restore).subarray(0, -100));
+    await expect(start('site-hits')).rejects.toThrow('is incomplete or damaged');
   });
 
   test('keep the data without JetStream if every process is killed, and the one with a disk starts last', async () => {

@@ -20,6 +20,9 @@ export async function withNatsWire<T>(
   }
 }
 
+export const listClusterReports = (wire: NatsTransport): Promise<NodeReport[]> =>
+  listReports(wire, REPORT_TIMEOUT_MS, REPORT_TIMEOUT_MS / 2);
+
 /**
  * Collects the status report of every node that responds.
  *
@@ -27,7 +30,7 @@ export async function withNatsWire<T>(
  * @throws UsageError if no node responds
  */
 export async function fetchClusterReports(wire: NatsTransport, url: string): Promise<NodeReport[]> {
-  const reports = await listReports(wire, REPORT_TIMEOUT_MS, REPORT_TIMEOUT_MS / 2);
+  const reports = await listClusterReports(wire);
   if (reports.length > 0) return reports;
   throw createUnavailableError(
     `No node of cluster "${wire.cluster}" is connected to NATS at ${url}, or NATS denies access to that cluster. In a group, each service's cluster is named CLUSTER-KEY.`,

@@ -1,4 +1,4 @@
-import type { NodeReport } from '../../../service/nats/node-report.ts';
+import { type NodeReport, requestNodeReports } from '../../../service/nats/node-report.ts';
 import type { ActorDetails, ActorHistory } from '../../../actors/http/console-data.ts';
 import {
   describeActor,
@@ -9,9 +9,11 @@ import {
 } from './actor-status.ts';
 import { formatGossipStatus } from './gossip-status.ts';
 import { withServiceClient } from './request.ts';
-import { fetchClusterReports, withNatsWire } from './cluster-reports.ts';
+import { fetchClusterReports, listClusterReports, withNatsWire } from './cluster-reports.ts';
 import { fetchFromNode, type ServiceLocation } from './fetch-from-node.ts';
 import { escapeControlCharacters } from '../../../node/wire/escape-control-characters.ts';
+import { NatsTransport } from '../../../transport/nats/nats-transport.ts';
+import { findStoredClusters } from './stored-services.ts';
 
 /** Exit codes: whether the cluster has a leader with a quorum. */
 const READY_STATUS = 0;
@@ -35,6 +37,12 @@ export async function runStatusCommand(location: ServiceLocation, actor?: string
     return exitCode === 0 ? READY_STATUS : NOT_READY_STATUS;
   }
   const { nats, cluster } = location;
+  const services = nats ? await withNatsWire(nats, cluster, 'status', listServices) : [];
+  if (services.length > 0) {
+    const rows = services.map(({ name, count, ready }) => [name, `${count}`, `${ready}`]);
+    process.stdout.write(`${formatTextTable([['CLUSTER', 'PROCESSES', 'READY'], ...rows])}\n`);
+    return services.every(({ ready }) => ready > 0) ? READY_STATUS : NOT_READY_STATUS;
+  }
   const reports = nats
     ? await withNatsWire(nats, cluster, 'status', (wire) => fetchClusterReports(wire, nats))
     : [(await fetchFromNode('status', location)) as NodeReport];
@@ -52,6 +60,19 @@ export async function runStatusCommand(location: ServiceLocation, actor?: string
     });
   }
   return reports.some(({ ready }) => ready) ? READY_STATUS : NOT_READY_STATUS;
+}
+
+/** Returns the services of a group that have a stream, or none if the name is a single service's. */
+async function listServices(wire: NatsTransport) {
+  for await (const _ of requestNodeReports(wire, 1000)) return [];
+  const names = await findStoredClusters(wire).catch(() => []);
+  const services = names.filter((name) => name !== wire.cluster);
+  return Promise.all(
+    services.map(async (name) => {
+      const reports = await listClusterReports(new NatsTransport(wire.session, name));
+      return { name, count: reports.length, ready: reports.filter(({ ready }) => ready).length };
+    }),
+  );
 }
 
 /**

@@ -60,6 +60,9 @@ export interface StreamState {
   isUnreplicated: boolean;
 }
 
+export const listCopyNames = (subjects: readonly string[]): string[] =>
+  subjects.flatMap((subject) => /^copies\.(.+)/.exec(subject)?.[1] ?? []);
+
 export const countReserve = ({ counts }: StreamState): number => counts.reserve ?? 0;
 
 /** A stream's name has at most 255 characters. */
@@ -140,7 +143,7 @@ export class JetStream {
       epoch: `${created} ${cluster?.leader} ${this.#wire.connection.info?.server_id}`,
       first: Math.max(1, state.first_seq),
       last: state.last_seq,
-      copyNames: counts.flatMap(([subject]) => /^copies\.(.+)/.exec(subject)?.[1] ?? []),
+      copyNames: listCopyNames(counts.map(([subject]) => subject)),
       counts: Object.fromEntries(counts),
       bytes: state.bytes,
       config,

@@ -42,6 +42,11 @@ export interface StreamNode {
   hasOldPeer(): boolean;
 }
 
+export type ReadingNode = Pick<StreamNode, 'owner' | 'logExport' | 'getLog' | 'merge'>;
+
+/** A stream on a server, or its copy in a backup. */
+export type StreamSource = Pick<JetStream, 'name' | 'inspect' | 'getLast' | 'getNext'>;
+
 /** A process's knowledge of the stream. */
 export interface View {
   state: StreamState;
@@ -72,12 +77,12 @@ export class StreamReader {
   view: View | undefined;
   /** The time of the newest message that this process has read. */
   writtenAt = 0;
-  readonly #stream: JetStream;
-  readonly #node: StreamNode;
+  readonly #stream: StreamSource;
+  readonly #node: ReadingNode;
   /** The last piece of each origin that was seen in the middle of a batch. */
   readonly #lastPieces = new Map<string, { seq: number; until: number }>();
 
-  constructor(stream: JetStream, node: StreamNode) {
+  constructor(stream: StreamSource, node: ReadingNode) {
     this.#stream = stream;
     this.#node = node;
   }

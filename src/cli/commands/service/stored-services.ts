@@ -1,0 +1,23 @@
+import { hasStream, listClusters } from '../../../service/gossip/stream/jetstream.ts';
+import { NoJetStreamError } from '../../../service/gossip/stream/jetstream-api.ts';
+import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
+import { createUnavailableError } from './unavailable.ts';
+
+/**
+ * Returns the clusters whose streams a name stands for: the cluster itself, or else the services of its group.
+ *
+ * @throws UsageError if JetStream is down.
+ */
+export async function findStoredClusters(wire: NatsTransport): Promise<string[]> {
+  const { cluster } = wire;
+  try {
+    if (await hasStream(wire, cluster)) return [cluster];
+    const all = (await listClusters(wire)) ?? [];
+    return all.filter((name) => name.startsWith(`${cluster}-`)).toSorted();
+  } catch (error) {
+    if (error instanceof NoJetStreamError) return [];
+    throw createUnavailableError(
+      `Cannot find the data of cluster "${cluster}", because JetStream is unavailable: ${(error as Error).message}`,
+    );
+  }
+}
