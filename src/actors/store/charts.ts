@@ -20,7 +20,7 @@ export interface Charts {
   current: number;
   /** Versions by number. An actor without a version number belongs to the oldest one. */
   all: Record<number, ChartVersion>;
-  /** Since store version 6: the owner's records of past versions. See `past-versions.ts`. */
+  /** Since store version 6: the former names of the machine's elements. See `former-names.ts`. */
   past?: string | undefined;
 }
 

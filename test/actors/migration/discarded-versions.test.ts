@@ -146,7 +146,9 @@ test.each(KINDS.flatMap((kind) => ['v2', 'v3'].map((label) => ({ kind, label }))
     const service = startService(kind, original);
     for (const release of [shifted, { ...cleaned, label }]) await service.deploy(release);
     await service.startActors(cleaned);
-    await service.deploy(shifted);
+    const { waits } = await service.deploy(shifted);
+    expect(waits[0]?.what).toContain(`'${PREFIXES[kind]}b': '${PREFIXES[kind]}b'`);
+    await service.deploy(shifted, { b: 'b' });
     expect([service.listWaiting(), await service.listWrongCalls()]).toEqual([[], []]);
   },
 );
@@ -211,17 +213,44 @@ test('the records survive a change of leader between a marker and its version', 
   await service.deploy(createRelease('v4', 'ab'));
   await service.deploy(cleaned);
   expect(await service.listWrongCalls()).toEqual([]);
-  expect(JSON.parse(service.fixture.state.charts!.past!)).toHaveLength(4);
 });
 
-test('the store has records of the last 50 versions, and recognizes the oldest', async () => {
-  const service = startService('states', createRelease('v0', 'ab'));
-  for (const release of [original, shifted]) await service.deploy(release);
-  for (let index = 3; index <= 50; index++)
-    await service.deploy({ ...cleaned, label: `v${index}` });
-  expect(JSON.parse(service.fixture.state.charts!.past!)).toHaveLength(50);
-  await service.startActors(cleaned);
+const reused = createRelease('v3', 'ba');
+
+test.each(KINDS.flatMap((kind) => ['v1', 'edited'].map((label) => ({ kind, label }))))(
+  '$kind with a reused name wait for a rollback to $label after 60 deployments',
+  async ({ kind, label }) => {
+    const service = startService(kind, createRelease('v1', 'a'));
+    await service.deploy(createRelease('v2', 'b', { a: 'b' }));
+    for (let index = 3; index < 60; index++)
+      await service.deploy({ ...reused, label: `v${index}` });
+    await service.startActors(reused);
+    await service.deploy(reused);
+    expect(service.listWaiting()).toEqual([]);
+    await service.deploy(createRelease(label, 'a'));
+    expect([service.listWaiting().length, await service.listWrongCalls()]).toEqual([2, []]);
+  },
+);
+
+test('deployments after the rollback of a plain rename block no actor', async () => {
+  const service = startService('states', original);
+  await service.deploy(createRelease('v2', 'ac', { b: 'c' }));
   await service.deploy(original);
+  await service.startActors(original);
+  for (const label of ['v3', 'v4']) await service.deploy({ ...original, label });
+  expect(service.listWaiting()).toEqual([]);
+});
+
+test('a name stays reused if fcb17e24 recorded its origin', async () => {
+  const service = startService('states', reused);
+  const { state } = service.fixture;
+  const past =
+    '[{"id":"w","structure":"v","renamed":{},"origins":{}},{"id":"x","structure":"y","renamed":{},"origins":{"a":"a#z","b":"a"}}]';
+  service.fixture.state = { ...state, charts: { ...state.charts!, past } };
+  await service.startActors(reused);
+  await service.deploy(createRelease('v4', 'ba'));
+  expect(service.listWaiting()).toEqual([]);
+  await service.deploy(createRelease('v1', 'a'));
   expect(service.listWaiting()).toHaveLength(2);
 });
 
@@ -232,6 +261,7 @@ const steps = fc.array(
     keepsEntries: fc.boolean(),
     target: fc.nat(9),
     reverses: fc.boolean(),
+    isEdited: fc.boolean(),
     // Few versions have actors, so the store discards most of them.
     startsActors: fc.constantFrom(false, false, true),
   }),
@@ -292,6 +322,7 @@ test.each(KINDS)(
           mayWait ||= step.action === 'rollback' || !step.keepsEntries;
           running = { ...next, renamed: { ...next.renamed, ...entries } };
           if (step.action !== 'rollback') releases.push(running);
+          else if (step.isEdited) running.label += 'edited';
           context.log(
             `${running.label} ${running.names} ${Object.entries(running.renamed).join(' ')} ${step.startsActors}`,
           );

@@ -116,15 +116,17 @@ test('an earlier version shows a finished actor as finished', async () => {
 
 const hang = () => new Promise(() => {});
 
-test('a rollback reverses a rename although another compiler has rewritten the inline code', async () => {
+test('a rollback with other inline code waits for the reversed entry', async () => {
   const create = (state: string, remind: () => unknown) =>
     createOrder(inState(state, { after: { 1000: { actions: remind } } }));
   const remind = jest.fn(() => {});
   const fixture = await startWith(create('cart', hang));
   await deployOrder(fixture, create('basket', hang), { renamed: { cart: 'basket' } });
   const { waits } = await deployOrder(fixture, create('cart', remind));
+  expect(waits).toMatchObject([{ what: expect.stringContaining("{ 'basket': 'cart' }") }]);
+  await deployOrder(fixture, create('cart', remind), { renamed: { basket: 'cart' } });
   await fixture.pass(1000);
-  expect([waits, fixture.view('1').value, remind.mock.calls.length]).toEqual([[], 'cart', 1]);
+  expect([fixture.view('1').value, remind.mock.calls.length]).toEqual(['cart', 1]);
 });
 
 test('a rollback keeps a child and a pending event whose names another was merged into', async () => {

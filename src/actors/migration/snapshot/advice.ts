@@ -5,11 +5,11 @@ import { RETAKEN, UNCONFIRMED } from '../versions/reused-names.ts';
 const UNNAMED_NOTE =
   "Unnamed code also looks edited if another compiler built it, so plan can't predict an embedded service until that code has names.";
 const REUSED_NOTE =
-  "A deployment looked like the rollback of a rename. Add the entry to that deployment's module, without other changes. If it wasn't a rollback, map the name to itself. Only a migration step can undo a swap.";
+  "The name has had another meaning, which a rollback would bring back. Add the entry to the module that blocked the actor, without other changes. If that module isn't a rollback, map the name to itself. Only a migration step can undo a swap.";
 
 // An entry with another value would also move the actors for which the name has its earlier meaning.
 const formatRetakenAdvice = (name: string) =>
-  `A version that was rolled back gave the name '${name}' to something else. Deploy that version again. To continue with the earlier meaning instead, add export const renamed = { '${name}': '${name}' } to the machine's module.`;
+  `The name '${name}' has had two meanings. If the actor belongs in the '${name}' of the module that blocked it, add export const renamed = { '${name}': '${name}' } to that module, without other changes, and keep the entry. Otherwise, deploy the previous module again.`;
 
 const quote = (name: string | null) => (name === null ? 'null' : `'${name}'`);
 

@@ -1,54 +1,82 @@
 import type { Renamed } from '../../api/machine-module.ts';
 import type { MachineOutline } from '../outline/machine-outline.ts';
-import { applyRenames, hasStableName, subtract } from '../outline/names.ts';
+import { applyRenames, hasNamedElement, hasStableName, subtract } from '../outline/names.ts';
 import { isWithin } from './merged-states.ts';
 
 /*
- * A revert with other edits repeats no past version, and only drops entries of `renamed`. After
- * `{ packing: 'picking', picking: 'boxing' }`, such a version can give `picking` either meaning.
+ * After `{ done: 'approved' }`, a version can give the name `done` to another state. From then on, a
+ * deployment can mean either state by `done`, because it may be a rollback. It keeps the running meaning
+ * only if it still has `approved`, or has an entry for `done`. Otherwise, the actors in `done` wait.
  */
 
 /** Ends the likely new name of an element that needs an entry. No machine has such a name. */
 export const UNCONFIRMED = '\0';
 
-/** Returns an unconfirmed entry for each name involved, if dropped entries may give one its earlier meaning. */
-export function findUndoneEntries(
-  before: Renamed,
-  renamed: Renamed,
-  from: MachineOutline,
-  outline: MachineOutline,
-): Renamed {
-  const added = subtract(renamed, before);
-  const had = (name: string) => hasStableName(from, name);
-  const has = (name: string) => hasStableName(outline, name);
-  const isUnmapped = (name: string) =>
-    !Object.hasOwn(renamed, name) && applyRenames(added, name) === name;
-  const dropped = new Map(
-    Object.entries(subtract(before, renamed)).filter(([old, next]) => {
-      const isTaken = Object.entries(added).some(([name, to]) => to === old && name !== next);
-      if (next !== null && (isWithin(old, next) || isWithin(next, old))) return false;
-      return has(old) && !isTaken;
-    }),
-  );
-  const undone = [...dropped.keys()].flatMap((first) => {
-    const chain: [old: string, next: string][] = [];
-    let last = first;
-    for (let next; (next = dropped.get(last)) && chain.length < dropped.size; last = next)
-      chain.push([last, next]);
-    const isCycle = chain.some(([, next]) => next === first);
-    const isLastGone = had(last) && !has(last) && isUnmapped(last);
-    // A name that returns is just a new element, unless its successor had to make room for it.
-    const isFirstBack = !had(first) && chain.some(([, next]) => dropped.has(next) && had(next));
-    return isCycle || isLastGone || isFirstBack ? chain : [];
-  });
-  const inverse = Object.fromEntries(undone.map(([old, next]) => [next, old]));
-  const names = undone.flat().filter((name) => had(name) && isUnmapped(name));
-  const entries = names.map((name) => [name, applyRenames(inverse, name) + UNCONFIRMED]);
-  return names.some(has) ? Object.fromEntries(entries) : {};
+/** Like `UNCONFIRMED`, but ends the element's own name, because no other name is likely. */
+export const RETAKEN = `\n${UNCONFIRMED}`;
+
+/**
+ * A name that an element once had, and its name in the running version, or `null` if it was removed.
+ * The store discards unused versions, but never these. Only renames add to them.
+ */
+export type FormerName = [former: string, now: string | null];
+
+/** A version and the version that the store puts before it. */
+export interface Deployment {
+  from: MachineOutline;
+  to: MachineOutline;
+  /** The entries of both modules, and those that apply in this deployment. */
+  before: Renamed;
+  renamed: Renamed;
+  added: Renamed;
 }
 
-/** Ends a name that a rollback can't translate, because it meant something else before. */
-export const RETAKEN = `\n${UNCONFIRMED}`;
+/** Returns an unconfirmed entry for each name that can have another meaning after a deployment. */
+export function findAmbiguousNames(formerNames: readonly FormerName[], deployment: Deployment) {
+  const { from, to, before, renamed, added } = deployment;
+  const had = (name: string) => hasStableName(from, name);
+  const has = (name: string) => hasStableName(to, name);
+  const isUnmapped = (name: string) =>
+    !Object.hasOwn(renamed, name) && applyRenames(added, name) === name;
+  const listMeanings = (name: string) =>
+    formerNames.flatMap(([former, now]) => (former === name ? [now] : []));
+  const listReturning = (name: string) =>
+    formerNames.flatMap(([former, now]) => (now === name && has(former) ? [former] : []));
+  const makesRoom = (name: string) =>
+    listReturning(name).some(
+      (old) => !had(old) && isUnmapped(old) && !Object.values(added).includes(old),
+    );
+  const isSameMachine = JSON.stringify(from) === JSON.stringify(to);
+
+  const isAmbiguous = (name: string, path: readonly string[] = []): boolean => {
+    if (path.includes(name)) return true; // The names of a swap prove nothing.
+    if (!isUnmapped(name) || (isSameMachine && !Object.hasOwn(before, name))) return false;
+    return listMeanings(name).some((now) => {
+      const next = now !== null && had(now) ? applyRenames(added, now) : null;
+      if (next === null || next === name || !hasNamedElement(to, next)) return true;
+      return makesRoom(name) || (next === now && isAmbiguous(next, [...path, name]));
+    });
+  };
+  // An entry that comes back with an earlier module can describe a rename that has already happened.
+  const isSpent = (name: string, next = added[name]) =>
+    typeof next === 'string' &&
+    next !== name &&
+    listMeanings(name).some((now) => now === next || listMeanings(next).includes(now));
+
+  const names = formerNames.flatMap(([former, now]) => {
+    const isOpen = had(former) && (isSpent(former) || (has(former) && isAmbiguous(former)));
+    // The element may return to its former name.
+    const isBack = now && had(now) && isUnmapped(now) && has(former);
+    const isDisplaced = isBack && (!has(now) || (isOpen && makesRoom(former)));
+    return [...(isOpen ? [former] : []), ...(isDisplaced ? [now] : [])];
+  });
+  return Object.fromEntries(
+    names.map((name) => {
+      const likely = isSpent(name) ? undefined : listReturning(name).at(-1);
+      return [name, likely === undefined ? name + RETAKEN : likely + UNCONFIRMED];
+    }),
+  );
+}
 
 /** Returns the names that a version's entries free for other elements, each with its entry's value. */
 export function findFreedNames(added: Renamed): Map<string, string | null> {
