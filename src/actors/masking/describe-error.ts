@@ -1,8 +1,10 @@
 import { inspect } from 'node:util';
+import { eventlessGuardErrors } from '../../node/interpreter/fast.ts';
 import { UNPRINTABLE } from '../../node/runtime/log-text.ts';
 import { getMessageOrName, isError, isPlainObject } from '../values/properties.ts';
 import { maskCredentials, maskText } from './mask-text.ts';
-import { maskPrintedUrls, maskUrlsInText } from './mask-url.ts';
+import { isUrl, maskUrl, maskUrlsInText } from './mask-url.ts';
+import { summarizeError } from './summarize-error.ts';
 
 /* Formats thrown values for logs and responses, with their credentials masked. */
 
@@ -19,15 +21,21 @@ export const getErrorMessage = (error: unknown): string => getMaskedMessage(erro
  * Like `getErrorMessage`, for the sender of an event that the machine rejects. It keeps the queries of
  * URLs, because the message can have a link for that sender.
  */
-export const getRejectionMessage = (error: unknown, names?: readonly string[]): string =>
-  getMaskedMessage(error, (text) => maskCredentials(text, names));
+export function getRejectionMessage(error: unknown, names?: readonly string[]): string {
+  const message = getMaskedMessage(error, (text) => maskCredentials(text, names));
+  const guard = eventlessGuardErrors.get(error as object);
+  return guard === undefined ? message : `${message} (thrown by ${guard})`;
+}
 
 function getMaskedMessage(error: unknown, mask: (text: string) => string): string {
   try {
     const message: unknown = isError(error) ? getMessageOrName(error) : error;
     // `String()` would expand every element of an array, and returns "[object Object]" for a plain object.
     const isData = Array.isArray(message) || isPlainObject(message);
-    return (!isData && mask(String(maskPrintedUrls(message)))) || describeError(message, mask);
+    return (
+      (!isData && mask(String(isUrl(message) ? maskUrl(message) : message))) ||
+      describeError(message, mask)
+    );
   } catch {
     return describeError(error, mask);
   }
@@ -40,8 +48,7 @@ function getMaskedMessage(error: unknown, mask: (text: string) => string): strin
 export function getMessageAndStack(error: unknown): string {
   try {
     const message = (Object(error) as Partial<Error>).message ?? error;
-    if (Array.isArray(message) || isPlainObject(message))
-      return `An object with the keys ${inspect(Object.keys(message), PRINT_LIMITS)}`;
+    if (Array.isArray(message) || isPlainObject(message)) return listKeys(message);
     // The message of an `AggregateError` is often empty.
     const text = message === '' ? maskText(String(error)) : getErrorMessage(message);
     return maskUrlsInText(text) + getStackFrames(error);
@@ -59,11 +66,16 @@ export function getStackFrames(error: unknown): string {
   }
 }
 
-/** Formats an error with its stack and cause. Never throws. */
+/** Formats the summary of an error. See `summarizeError`. Never throws. */
 export function describeError(error: unknown, mask: (text: string) => string = maskText): string {
   try {
-    return mask(inspect(maskPrintedUrls(error), PRINT_LIMITS));
+    const summary = summarizeError(error);
+    const text = inspect(summary, PRINT_LIMITS);
+    return mask(text === '{}' ? listKeys(error as object) : text);
   } catch {
     return UNPRINTABLE;
   }
 }
+
+const listKeys = (value: object) =>
+  `An object with the keys ${inspect(Object.keys(value), PRINT_LIMITS)}`;

@@ -1,8 +1,7 @@
 import { isErrorEvent } from '../../node/statechart/events.ts';
 import { getTextFormat, pack, TAGGED_JSON_PREFIX, unpack } from '../values/serialization.ts';
 import { Tagged } from '../values/encoder.ts';
-import { GETTERS } from '../values/errors.ts';
-import { isError, isPlainObject } from '../values/properties.ts';
+import { isError, isObject, isPlainObject } from '../values/properties.ts';
 import { collectParts, copyMembers } from './copy-members.ts';
 import {
   CREDENTIAL_SUFFIX,
@@ -12,31 +11,30 @@ import {
   toAlternatives,
 } from './mask-text.ts';
 import { isUrl, maskUrl } from './mask-url.ts';
+import { summarizeError } from './summarize-error.ts';
 
 /*
- * The error of an HTTP client refers to its request, including the credentials. This module masks
- * them in the errors that are recorded without the machine asking for it. It works on serialized
- * text, because serialization has already reduced class instances to their plain data, and because
- * the running machine must keep seeing the original error.
+ * The error of an HTTP client refers to its request, including the credentials. This module summarizes
+ * and masks the errors that are recorded without the machine asking for it. It works on serialized
+ * text, because the running machine must keep seeing the original error.
  */
 
-/** Binary data is stored as Base64, which hides the names of raw headers. Credentials in a URL or its query have no name. */
-const MAY_HAVE_CREDENTIALS = new RegExp(
-  String.raw`${CREDENTIAL_SUFFIX}|"auth"|Uint8Array|"URL|://[^/"]*(?:@|:(?!\d+[/"]))|\?`,
-  'i',
-);
+/** Matches the status of a failed actor, but not a key named `error`. */
+const FAILED_STATUS = /"error"[,\]}]/;
 
-/** How both the key `"error"` and the type `"Error"` end, so that one search finds either. */
-const ERROR_SUFFIX = 'rror"';
+/** Tasks and history entries have events, which can hold an error. */
+const EVENTS_KEY = /"(?:exec|events)":/;
+const ERROR_IN_EVENT = /"Error"|"xstate\.error\./;
 
-/** Returns `false` if a serialized value certainly holds no error, without parsing it. */
-export const mayHoldError = (text: string): boolean => text.includes(ERROR_SUFFIX);
+/** Returns `false` if a serialized event certainly holds no error, without parsing it. */
+export const mayHoldError = (text: string): boolean => ERROR_IN_EVENT.test(text);
 
 /** The types that `serializeActorState` adds. They pass through unchanged. */
 const REFERENCE_TYPES = ['Actor', 'Place', 'Snapshot'];
 
 /** The parts of an actor's snapshot that can hold an error. */
 interface StoredSnapshot {
+  context?: unknown;
   error?: unknown;
   children?: Record<string, { snapshot?: StoredSnapshot }>;
 }
@@ -50,15 +48,12 @@ interface StoredValue {
 }
 
 /**
- * Masks credentials, and the properties in `names`, in the errors of a serialized actor or of
- * serialized history events. That covers failed actors and the arguments of pending actions.
- * Contexts, inputs, outputs, and timers belong to the machine and stay unchanged.
+ * Summarizes and masks the errors in serialized history events, failed actors, and the arguments of
+ * pending actions. Contexts, inputs, outputs, and timers belong to the machine and stay unchanged.
  */
 export function maskRecordedErrors(text: string, names: readonly string[] = []): string {
   // This runs for every step, and most steps have no error.
-  if (!mayHoldError(text) || (names.length === 0 && !MAY_HAVE_CREDENTIALS.test(text))) {
-    return text;
-  }
+  if (!FAILED_STATUS.test(text) && !(mayHoldError(text) && EVENTS_KEY.test(text))) return text;
   const format = getTextFormat(text);
   const stored: StoredValue = format === 'packed' ? unpackWithReferences(text) : JSON.parse(text);
   const masker = new ErrorMasker(names);
@@ -67,14 +62,15 @@ export function maskRecordedErrors(text: string, names: readonly string[] = []):
   const snapshotMasker = stored.snapshot?.error === undefined ? linkKeeper : masker;
   const maskSnapshot = (part: StoredSnapshot | Tagged | undefined) => {
     const snapshot = (part instanceof Tagged ? part.payload : part) as StoredSnapshot | undefined;
-    if (snapshot?.error !== undefined) snapshot.error = snapshotMasker.maskError(snapshot.error);
+    if (snapshot?.error !== undefined) snapshot.error = snapshotMasker.recordError(snapshot.error);
     for (const child of Object.values(snapshot?.children ?? {})) maskSnapshot(child?.snapshot);
   };
   maskSnapshot(stored.snapshot);
   for (const { snapshot } of stored.ended?.values() ?? []) maskSnapshot(snapshot);
   for (const task of stored.tasks ?? []) {
-    task.args.event = linkKeeper.maskNestedErrors(task.args.event);
-    task.params &&= linkKeeper.maskNestedErrors(task.params, task.args.context);
+    const contexts = [task.args.context, stored.snapshot?.context];
+    task.args.event = linkKeeper.maskNestedErrors(task.args.event, contexts);
+    task.params &&= linkKeeper.maskNestedErrors(task.params, contexts);
   }
   stored.events &&= stored.events.map((event) => masker.maskNestedErrors(event));
   if (masker.revision + linkKeeper.revision === 0) return text;
@@ -82,7 +78,7 @@ export function maskRecordedErrors(text: string, names: readonly string[] = []):
   return (format === 'tagged' ? TAGGED_JSON_PREFIX : '') + JSON.stringify(stored);
 }
 
-/** Returns a value in which the errors are replaced with masked copies. */
+/** Returns a value in which the errors are replaced with masked summaries. */
 export const maskNestedErrors = <T>(value: T, names: readonly string[]): T =>
   new ErrorMasker(names).maskNestedErrors(value) as T;
 
@@ -149,21 +145,27 @@ export class ErrorMasker {
   /**
    * Returns `value` itself if it holds nothing to mask.
    *
-   * @param context is stored unmasked next to `value`, so its strings are masked only inside errors
+   * @param context is stored unmasked next to `value`, so its errors and strings stay unchanged
    */
   maskNestedErrors(value: unknown, context?: unknown): unknown {
     const { revision } = this;
     const copies = new Map<unknown, unknown>();
     let contextParts: Set<unknown> | undefined;
-    const isInContext = (text: string) => (contextParts ??= collectParts([context])).has(text);
+    const isInContext = (part: unknown) => (contextParts ??= collectParts([context])).has(part);
+    // An event can itself be an error, and needs its type.
+    const record = (error: unknown) =>
+      isObject(error) && isInContext(error)
+        ? error
+        : this.recordError(error, error === value ? ['type'] : []);
     const visit = (part: unknown): unknown => {
-      if (typeof part === 'string' && this.#masked.has(part) && isInContext(part)) return part;
-      if (isError(part) || this.#masked.has(part)) return this.maskError(part);
+      if (isError(part)) return record(part);
+      if (this.#masked.has(part))
+        return typeof part === 'string' && isInContext(part) ? part : this.maskError(part);
       // A promise can reject with any value.
       const holdsError =
         isPlainObject(part) && typeof part['type'] === 'string' && isErrorEvent(part['type']);
       return copyMembers(part, copies, (member, key) =>
-        holdsError && key === 'error' ? this.maskError(member) : visit(member),
+        holdsError && key === 'error' ? record(member) : visit(member),
       );
     };
     try {
@@ -176,7 +178,22 @@ export class ErrorMasker {
     }
   }
 
-  /** Returns a masked copy of a thrown value. */
+  /** Returns a masked summary of a thrown value. See `summarizeError`. */
+  recordError(error: unknown, extraKeys?: readonly string[]): unknown {
+    // The omitted parts are masked too, because the parameters of an action can hold them.
+    const masked = this.maskError(error);
+    if (!isObject(error)) return masked;
+    this.revision++;
+    try {
+      const summary = this.maskError(summarizeError(error, extraKeys));
+      this.#masked.set(error, summary);
+      return summary;
+    } catch {
+      return REDACTED;
+    }
+  }
+
+  /** Returns a masked copy of a thrown value, or of a part of one. */
   maskError(error: unknown): unknown {
     try {
       return this.#maskPart(error);
@@ -205,17 +222,11 @@ export class ErrorMasker {
     }
     // An earlier occurrence may have been masked, so the value that holds this one must be replaced too.
     if (this.revision > 0 && this.#masked.has(part)) this.revision++;
-    const { revision } = this;
-    const copy = copyMembers(part, this.#masked, (member, key) =>
+    return copyMembers(part, this.#masked, (member, key) =>
       member !== undefined && this.#isSecret(part, key)
         ? this.#replace(member, REDACTED)
         : this.#maskPart(member),
     );
-    // The sender computed its getters' values from the unmasked error.
-    const getters = this.revision > revision && isError(copy) && Reflect.get(copy, GETTERS);
-    for (const [key, value] of Object.entries(getters || {}))
-      if (value && typeof value !== 'boolean' && typeof value !== 'number') getters[key] = REDACTED;
-    return copy;
   }
 
   /** Headers can be properties, map entries, a list such as `rawHeaders`, or objects with a `name` and a `value`. */

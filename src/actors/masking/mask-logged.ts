@@ -20,9 +20,8 @@ export function maskLogged(
 ): unknown {
   if (!isHandlingError && !mayNeedMask(value, names)) return value;
   const masker = new ErrorMasker(names);
-  const withoutCredentials = isHandlingError
-    ? masker.maskError(value)
-    : masker.maskNestedErrors(value);
+  const summarized = masker.maskNestedErrors(value);
+  const withoutCredentials = isHandlingError ? masker.maskError(summarized) : summarized;
   let isChanged = masker.revision > 0;
   const copies = new Map<unknown, unknown>();
   const visit = (part: unknown, isInError: boolean, key?: unknown): unknown => {

@@ -1,5 +1,4 @@
 import { getBuiltInTag, isObject } from '../values/properties.ts';
-import { copyMembers } from './copy-members.ts';
 import { REDACTED } from './mask-text.ts';
 
 export const isUrl = (value: unknown): value is URL | URLSearchParams =>
@@ -18,14 +17,3 @@ export const maskUrlsInText = (text: string): string =>
   text.replaceAll(/(?<=:\/\/)[^\s/](?:(?!:\/\/)\S)*/g, (url) =>
     url.replace(/^(?:[^/:]*:(?!\d+\/).*|[^/]*)@/, `${REDACTED}@`).replace(/\?.+/, `?${REDACTED}`),
   );
-
-/** Masks a URL, or the URLs among the direct members of a value. The log prints no URL that is nested more deeply. */
-export function maskPrintedUrls(value: unknown): unknown {
-  if (isUrl(value)) return maskUrl(value);
-  let hasUrl = false;
-  const copy = copyMembers(value, new Map(), (member) => {
-    hasUrl ||= isUrl(member);
-    return isUrl(member) ? maskUrl(member) : member;
-  });
-  return hasUrl ? copy : value;
-}

@@ -21,10 +21,10 @@ import { defineOwnProperty, isPlainObject } from './properties.ts';
 export const METADATA = 'maelstate.error';
 
 /** The prefix of fields that stand for `Symbol.for()` keys, which some libraries use to brand their errors. */
-const SYMBOL = 'maelstate.symbol:';
+export const SYMBOL = 'maelstate.symbol:';
 
 /** The field in which earlier releases stored the getters' values of a sent error whose class they didn't know. */
-export const GETTERS = 'maelstate.getters';
+const GETTERS = 'maelstate.getters';
 
 const MAX_LINEAGE_LENGTH = 1000;
 

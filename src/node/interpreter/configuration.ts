@@ -1,6 +1,6 @@
 import type { AnyEventObject, AnyStateNode, StateValue } from 'xstate';
 import { matchesDescriptor } from '../statechart/events.ts';
-import { isTransitionEnabled, evaluateGuard } from './steps/guards.ts';
+import { isTransitionEnabled } from './steps/guards.ts';
 import type { Completion } from './plan/microstep-plan.ts';
 import { getProperAncestors, isAtomicStateNode } from './plan/tree.ts';
 import type { PreparedAction } from './steps/step.ts';
@@ -77,8 +77,7 @@ export class Configuration {
       const candidates = this.#eventless[state]!;
       for (let index = 0; index < candidates.length; index++) {
         const candidate = candidates[index]!;
-        const { guard } = candidate;
-        if (guard !== undefined && !evaluateGuard(guard, event, snapshot)) continue;
+        if (!isTransitionEnabled(candidate, event, snapshot)) continue;
         if (!selection.transitions.includes(candidate)) selection = selection.append(candidate);
         break;
       }

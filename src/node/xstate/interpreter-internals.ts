@@ -46,6 +46,8 @@ export interface Transition {
   source: AnyStateNode;
   target: readonly AnyStateNode[] | undefined;
   reenter: boolean;
+  /** Empty for an eventless transition. */
+  eventType: string;
   /** Set for an `after` transition. */
   delay?: number | string;
   guard?: Guard | undefined;

@@ -49,7 +49,7 @@ const shapes: Record<string, (name: string, value: string) => unknown> = {
     new Error(`declined ${JSON.stringify(JSON.stringify({ [name]: value }))}`),
   cause: (name, value) => new Error('declined', { cause: withFields({ [name]: value }) }),
   aggregate: (name, value) => new AggregateError([withFields({ [name]: value })], 'declined'),
-  object: (name, value) => ({ reason: 'declined', headers: { [name]: value } }),
+  object: (name, value) => ({ message: 'declined', headers: { [name]: value } }),
   string: (name, value) => `declined\n${name}: ${value}`,
 };
 const names = ['Authorization', 'proxy-authorization', 'Cookie', 'set-cookie', 'X-Api-Key'];
@@ -64,14 +64,13 @@ class ApiUrl extends URL {}
 
 /** The ways in which a thrown value can hold a URL. */
 const urlShapes: Record<string, () => unknown> = {
-  url: () => new URL(HREF),
   urlProperty: () => withFields({ url: new URL(HREF) }),
   urlCause: () => new Error('declined', { cause: new URL(HREF) }),
-  urlInObject: () => ({ reason: 'declined', url: new URL(HREF) }),
-  urlInList: () => ['declined', new URL(HREF), { request: { url: new URL(HREF) } }],
+  urlInObject: () => ({ message: 'declined', url: new URL(HREF) }),
+  urlInList: () => withFields({ urls: [new URL(HREF), { request: { url: new URL(HREF) } }] }),
   urlSubclass: () => withFields({ url: new ApiUrl(HREF) }),
   query: () => withFields({ query: new URL(HREF).searchParams }),
-  queryInObject: () => ({ reason: 'declined', query: new URL(HREF).searchParams }),
+  queryInObject: () => ({ message: 'declined', query: new URL(HREF).searchParams }),
 };
 const cases = [
   ...headerCases,
@@ -173,16 +172,17 @@ test('the machine sees the original error, and an error in the context is stored
   }
 });
 
-test('masking preserves the class, the other properties, and the cycles of an error', () => {
+test('a failed actor has only the summary of an error that its context has whole', () => {
   const error = Object.assign(new RangeError('declined'), {
     status: 402,
     packet: Buffer.from(`Set-Cookie: ${SECRET}\r\nAge: 1`),
   });
   const context = { error: Object.assign(error, { self: error }) };
-  const { snapshot } = unpack(maskRecordedErrors(pack({ snapshot: { context, error } })));
-  expect(snapshot.error).toMatchObject({ name: 'RangeError', message: 'declined', status: 402 });
-  expect(snapshot.error.self).toBe(snapshot.error);
-  expect(String(snapshot.error.packet)).toBe('Set-Cookie: (hidden)\r\nAge: 1');
+  const { snapshot } = unpack(
+    maskRecordedErrors(pack({ snapshot: { status: 'error', context, error } })),
+  );
+  expect(snapshot.error).toMatchObject({ name: 'RangeError', message: 'declined' });
+  expect(Object.keys(snapshot.error)).toEqual([]);
   expect(String(snapshot.context.error.packet)).toContain(SECRET);
 });
 

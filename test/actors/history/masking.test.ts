@@ -6,6 +6,13 @@ import fc from '../../support/fast-check.ts';
 
 const SECRET = 'made-up-key';
 
+/** Returns the stored form of a part of an error that the machine passes to an action. */
+function recordPart(part: unknown) {
+  const event = { type: 'xstate.error.actor.charge', error: { part } };
+  const tasks = [{ exec: 'mail', args: { event }, params: { part } }];
+  return unpack(maskRecordedErrors(pack({ tasks }))).tasks[0].params.part;
+}
+
 test('maskCredentials, maskText masks an object that is indented by 40,000 spaces', () => {
   const indent = ' '.repeat(40_000);
   const text = `\n${indent}card: {\n${indent}  number: ${SECRET}\n${indent}}\nnext`;
@@ -23,8 +30,7 @@ test.each([
   ],
   ['https://pay.example/a', 'https://pay.example/a'],
 ])('the URL %s is recorded as the URL %s', (href, expected) => {
-  const { snapshot } = unpack(maskRecordedErrors(pack({ snapshot: { error: new URL(href) } })));
-  expect(snapshot.error).toEqual(new URL(expected));
+  expect(recordPart(new URL(href))).toEqual(new URL(expected));
 });
 
 test('each long string of an error is masked, in any order and however often it occurs', () => {
@@ -38,30 +44,26 @@ test('each long string of an error is masked, in any order and however often it 
   fc.assert(
     fc.property(fc.array(pair), (pairs) => {
       const error = pairs.map(([text]) => text);
-      const { snapshot } = unpack(maskRecordedErrors(pack({ snapshot: { error } })));
-      expect(snapshot.error).toEqual(pairs.map(([, masked]) => masked));
+      expect(recordPart(error)).toEqual(pairs.map(([, masked]) => masked));
     }),
   );
 });
 
 test.each([1200, 20_000])(
-  'a rejection value that shares a chain of %i objects with the context is masked',
+  'a rejection value that shares a chain of %i objects with the context is summarized',
   (length) => {
     // The context lists the end of the chain first, so its stored form is shallow.
     const chain: object[] = [{ cookie: SECRET }];
     while (chain.length < length) chain.push({ next: chain.at(-1) });
     const params = { type: 'xstate.error.actor.charge', error: chain.at(-1) };
     const stored = {
-      snapshot: { context: chain, error: chain.at(-1) },
+      snapshot: { status: 'error', context: chain, error: chain.at(-1) },
       tasks: [{ args: { event: { type: 'report', chain: chain.at(-1) } }, params }],
     };
     const { snapshot, tasks } = unpack(maskRecordedErrors(pack(stored)));
     expect([snapshot.context.length, snapshot.context[0]]).toEqual([length, { cookie: SECRET }]);
     expect([tasks[0].args.event.type, tasks[0].params.type]).toEqual(['report', params.type]);
-    for (let link of [snapshot.error, tasks[0].params.error]) {
-      while (link?.next) link = link.next;
-      expect(link?.cookie).not.toBe(SECRET);
-    }
+    expect(snapshot.error).toEqual({});
   },
 );
 
@@ -84,9 +86,9 @@ test('maskText masks the user info of any URL, and nothing around it', () => {
       const error = urls.map((parts) => parts.join('')).join(' ');
       const expected = urls.map(([before, , after]) => `${before}(hidden)${after}`).join(' ');
       expect([maskCredentials(error), maskCredentials(expected)]).toEqual([expected, expected]);
-      expect(unpack(maskRecordedErrors(pack({ snapshot: { error } }))).snapshot.error).toBe(
-        expected.replaceAll('?c=d#e', '?(hidden)'),
-      );
+      expect(
+        unpack(maskRecordedErrors(pack({ snapshot: { status: 'error', error } }))).snapshot.error,
+      ).toBe(expected.replaceAll('?c=d#e', '?(hidden)'));
     }),
   );
 });
@@ -109,7 +111,9 @@ test.each(['a', 'a:', ':1', '://', 'a://b:', 'a://b:c/', '@', 'a://b:c@d ', '?',
   'an error is masked after two megabytes of %j',
   (unit) => {
     const error = `https://${unit.repeat(2_000_000 / unit.length)} https://ann:${SECRET}@pay.example`;
-    const { snapshot } = JSON.parse(maskRecordedErrors(JSON.stringify({ snapshot: { error } })));
+    const { snapshot } = JSON.parse(
+      maskRecordedErrors(JSON.stringify({ snapshot: { status: 'error', error } })),
+    );
     expect(snapshot.error.slice(-28)).toBe('https://(hidden)@pay.example');
   },
 );
@@ -118,14 +122,17 @@ test("an action's parameter keeps a string of an error only if the action's cont
   const urls = { known: 'ssh://git@code.example', other: `https://${SECRET}@code.example` };
   const masked = { known: 'ssh://(hidden)@code.example', other: 'https://(hidden)@code.example' };
   const event = { type: 'xstate.error.actor.clone', error: urls };
-  const task = { args: { context: { urls: [urls.known] }, event }, params: { ...urls } };
+  const task = {
+    exec: 'mail',
+    args: { context: { urls: [urls.known] }, event },
+    params: { ...urls },
+  };
   const [{ args, params }] = unpack(maskRecordedErrors(pack({ tasks: [task] }))).tasks;
-  expect([args.event.error, params]).toEqual([masked, { ...masked, known: urls.known }]);
+  expect([args.event.error, params]).toEqual([{}, { ...masked, known: urls.known }]);
 });
 
 test.each(['url', 'baseURL'])('auth is masked next to a %s, but not in a response', (name) => {
   const data = { auth: { username: 'is taken', password: 'is too short' } };
   const error = { config: { [name]: '/', auth: { username: SECRET } }, data };
-  const { snapshot } = unpack(maskRecordedErrors(pack({ snapshot: { error } })));
-  expect(snapshot.error).toEqual({ config: { [name]: '/', auth: '(hidden)' }, data });
+  expect(recordPart(error)).toEqual({ config: { [name]: '/', auth: '(hidden)' }, data });
 });

@@ -54,7 +54,7 @@ const kinds: Record<string, object> = {
   },
   rpcError: { entry: assign(throwValue(() => new RpcError('abort', MESSAGE))) },
   string: { entry: assign(throwValue(() => MESSAGE)) },
-  object: invoke(fromPromise(() => Promise.reject({ config: { url: MESSAGE } }))),
+  object: invoke(fromPromise(() => Promise.reject({ message: MESSAGE, config: { url: MESSAGE } }))),
   action: { entry: fail },
   asyncAction: { entry: async () => fail() },
   promise: invoke(rejects),

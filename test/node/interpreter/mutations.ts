@@ -38,7 +38,7 @@ export const mutations: readonly Mutation[] = [
   {
     feature: 'guards that throw',
     file: 'steps/guards.ts',
-    find: 'Unable to evaluate guard',
+    find: 'Unable to evaluate',
     put: 'Unable to evaluate the guard',
   },
   {

@@ -28,12 +28,15 @@ export function resolveDynamicParams({ params }: { params?: unknown }, args: obj
   return typeof params === 'function' ? params(args) : params;
 }
 
+/** Names the guard that threw an error which XState passes on unchanged. */
+export const eventlessGuardErrors = new WeakMap<object, string>();
+
 /**
  * Returns whether a transition's guard passes, or `true` if it has no guard. Errors match XState's
- * wording.
+ * wording, except that a value without a message is named.
  */
 export function isTransitionEnabled(
-  { guard, source }: Transition,
+  { guard, source, eventType }: Transition,
   event: AnyEventObject,
   snapshot: Snapshot,
 ): boolean {
@@ -43,10 +46,14 @@ export function isTransitionEnabled(
   } catch (error) {
     const name = typeof guard === 'object' ? guard.type : guard;
     const quotedName = typeof name === 'string' ? `'${name}' ` : '';
-    throw new Error(
-      `Unable to evaluate guard ${quotedName}in transition for event '${event.type}' ` +
-        `in state node '${source.id}':\n${(error as Error).message}`,
-      { cause: error },
-    );
+    const transition =
+      eventType === '' ? 'an eventless transition' : `transition for event '${event.type}'`;
+    const place = `guard ${quotedName}in ${transition} in state node '${source.id}'`;
+    const isObject = Object(error) === error;
+    if (eventType === '' && isObject) eventlessGuardErrors.set(error as object, place);
+    if (eventType === '' && (isObject || error)) throw error;
+    const { message, name: errorName = 'An object without a message' } = Object(error);
+    const detail = isObject ? message || errorName : String(error);
+    throw new Error(`Unable to evaluate ${place}:\n${detail}`, { cause: error });
   }
 }
