@@ -1,5 +1,6 @@
 import type { AnyActorLogic, AnyEventObject, AnyMachineSnapshot } from 'xstate';
 import { createActionLogger } from '../../node/runtime/log-text.ts';
+import { getRootActorSessionId } from '../api/reference.ts';
 import { maskLogged } from '../masking/mask-logged.ts';
 import { fast, trySendEvent } from '../../node/interpreter/fast.ts';
 import {
@@ -364,6 +365,8 @@ export class ActorSystem {
   /** Fails the machine that `input.to` names. If that machine has ended, fails the root, even if it is done. */
   #failMachine(input: SystemInput, error: unknown): boolean {
     if (!['active', 'done'].includes(this.snapshot.status)) return false;
+    // An action can outlive its actor, whose ID may now belong to another actor.
+    if (input.to && getRootActorSessionId(input.to) !== this.#root.sessionId) return false;
     const receiver = this.#findRunning(input.to) ?? this.#root;
     this.#runJournaledStep(input.at, () => {
       const descendants = flattenActorTree(receiver);

@@ -54,7 +54,7 @@ const bugs = {
     input: invoke(fromPromise(forever), { input: createInstance }),
     timer: { entry: raise(() => ({ type: 'ping', price: createInstance() }), { delay: 1e6 }) },
   },
-  action: { entry: { entry: throwDefect } },
+  action: { entry: { entry: throwDefect }, async: { entry: async () => throwDefect() } },
   invocation: {
     rejection: invoke(fromPromise(async () => throwDefect())),
     'promise timer': invoke(fromPromise(() => new Promise(throwLater))),
@@ -62,7 +62,6 @@ const bugs = {
     'callback timer': invoke(fromCallback(throwLater)),
   },
   background: {
-    'async action': { entry: async () => throwDefect() },
     'action timer': { entry: throwLater },
     'timer after a result': invoke(fromPromise(async () => throwLater())),
     'rejection after a result': invoke(fromPromise(async () => void delay(1).then(throwDefect))),

@@ -100,12 +100,60 @@ test('an action of a finished child fails the actor, and a throw within the step
   expect((await run(createParent(declinedPayment))).view('a').value).toBe('unpaid');
 });
 
-test('the rejection of an async action is only logged', async () => {
-  const fixture = await run(createPayment({ entry: async () => fail() }));
-  expect([fixture.view('a').status, fixture.logs]).toEqual([
+test('an async action that rejects fails its actor after later events, and a retry repeats it', async () => {
+  const calls: { resolve(value?: unknown): void; reject(error: Error): void }[] = [];
+  const entry = () => new Promise((resolve, reject) => calls.push({ resolve, reject }));
+  const states = { paid: { entry, on: { ship: 'shipped' } }, shipped: {} };
+  const fixture = new ActorHostFixture(createMachine({ initial: 'paid', states }));
+  await fixture.send('a', { type: 'ship' });
+  calls[0]!.reject(new Error('down'));
+  await fixture.pass(0);
+  expect(fixture.view('a')).toMatchObject({ status: 'error', error: 'down' });
+  await fixture.retry('a');
+  calls[1]!.resolve();
+  await fixture.pass(0);
+  fixture.restart();
+  await fixture.pass(0);
+  expect([fixture.view('a').status, fixture.view('a').value, calls.length]).toEqual([
     'active',
-    [expect.stringMatching(/^a: Action failed: declined\n +at /)],
+    'shipped',
+    2,
   ]);
+});
+
+test('the rejection of an action spares a new actor with the same ID', async () => {
+  const rejects: ((error: Error) => void)[] = [];
+  const entry = () => new Promise((_, reject) => rejects.push(reject));
+  const fixture = new ActorHostFixture(createMachine({ entry }));
+  await fixture.start('a');
+  for (const _ of ['stop', 'delete']) await fixture.end('a');
+  await fixture.start('a');
+  rejects[0]!(new Error('down'));
+  await fixture.pass(0);
+  expect(fixture.view('a').status).toBe('active');
+});
+
+test.each(
+  [new RangeError(), undefined, null, {}].flatMap((thrown) =>
+    ['on', 'always'].map((kind) => ({ thrown, kind })),
+  ),
+)('a rejection names the $kind guard that throws $thrown', async ({ thrown, kind }) => {
+  const isPaid = () => {
+    throw thrown;
+  };
+  const guarded = { guard: 'isPaid', target: 'paid' };
+  const states = {
+    cart: { on: { pay: kind === 'on' ? guarded : 'checking' } },
+    checking: { always: guarded },
+    paid: {},
+  };
+  const config = { id: 'order', initial: 'cart', states };
+  const fixture = new ActorHostFixture(createMachine(config, { guards: { isPaid } }));
+  const message = await fixture.send('a', { type: 'pay' }).then(String, String);
+  expect(message).toMatch(
+    kind === 'on' ? /'isPaid'.*'order.cart':\n\w/ : /'isPaid'.*'order.checking'/,
+  );
+  expect(message.includes('RangeError')).toBe(thrown instanceof Error);
 });
 
 test.each(['crash', 'shutdown'])(

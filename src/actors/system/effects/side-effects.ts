@@ -197,9 +197,8 @@ export function runAction(
     if (context && !hasLostInstance && reclaim(context) !== args.context)
       misuse ??= new Error('An action changed the context in place. Use assign() instead.');
     if (misuse && misuse !== outcome.error) outcome.fail(misuse);
-    // As in XState, the rejection of an async action doesn't fail the machine.
-    const failsMachine = outcome.hasFailed && (!isAsync || misuse);
-    if (!failsMachine || !escalateError?.(task, outcome.error)) completeTask(id, outcome.hasFailed);
+    if (!outcome.hasFailed || !escalateError?.(task, outcome.error))
+      completeTask(id, outcome.hasFailed);
   };
   // A synchronous action completes in the same write as its last event, so a crash can't separate them.
   if (isAsync) void finished.then(finish);
