@@ -9,6 +9,7 @@ import { raftKind } from '../service/raft/raft-kind.ts';
 import { type ActorsNode, actorsNode } from './actors-node.ts';
 import type { MachineModule } from './api/machine-module.ts';
 import type { ActorProgram } from './backend/actor-storage.ts';
+import { checkDirectoryRestore } from './backup/check-restore.ts';
 import { createActorClient } from './client/actor-client.ts';
 import { createActorApp } from './http/actor-app.ts';
 import { ServiceRegistry } from './messaging/service-registry.ts';
@@ -39,7 +40,7 @@ export function defineActors(
 }
 
 /** Actors are stored in PostgreSQL, or else in a Raft service. */
-export const actorsKind: ServiceKind<ActorsNode, PostgresOptions> = {
+export const actorsKind: ServiceKind<ActorsNode, PostgresOptions & { restore?: string }> = {
   getSchemas({ options }, { postgres }) {
     if (postgres === undefined) return options;
     // `maxState` has a default and a maximum only because Raft keeps the state in memory.
@@ -50,15 +51,18 @@ export const actorsKind: ServiceKind<ActorsNode, PostgresOptions> = {
     const required = options.required?.filter((name) => name !== 'maxState');
     return { ...options, required, properties: { ...options.properties, maxState } } as never;
   },
-  register({ actors: machine, registry }, { postgres, postgresSchema: schema, dataDir }) {
+  register({ actors: machine, registry }, { postgres, postgresSchema: schema, dataDir, restore }) {
     const storage = postgres ? identifyDatabase(postgres) : dataDir && resolve(dataDir);
-    registry.members.push({ machine, storage, schema });
+    registry.members.push({ machine, storage, schema, file: restore });
   },
   validate: (setup) =>
     setup.options.postgres === undefined ? raftKind.validate(setup) : validateForPostgres(setup),
-  start(setup) {
-    const { definition, program, options } = setup;
-    const { remotes } = (program as ActorProgram).actorStorage;
+  async start(setup) {
+    const { definition, options } = setup;
+    const own = { definition, program: setup.program as ActorProgram };
+    if (options.postgres === undefined)
+      await (definition.registry.restoreCheck ??= checkDirectoryRestore(own, options.id));
+    const { remotes } = own.program.actorStorage;
     const others = new Set([
       ...(options.related ?? []),
       ...remotes.filter((name) => name !== definition.actors),

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from '@jest/globals';
@@ -27,8 +27,7 @@ const show = createMachine({
 
 const cli = createCommandLine();
 const createDirectory = () => mkdtempSync(join(cli.folder, 'host-'));
-const logs: string[] = [];
-const common = { log: (text: string) => logs.push(text), totalTimeoutMs: 30_000 };
+const common = { log: () => {}, totalTimeoutMs: 30_000 };
 const running: Served[] = [];
 const track = <S extends Served>(service: S) => (running.push(service), service);
 const stopAll = () => Promise.all(running.splice(0).map((service) => service.close()));
@@ -143,9 +142,40 @@ test('a mistake in restore is reported before any machine is restored', async ()
     await expect(start({ dataDir, restore })).rejects.toThrow(message);
   await expect(serve(show, { dataDir, restore: files as never })).rejects.toThrow('single service');
   expect(existsSync(dataDir)).toBe(false);
-  await start({ dataDir, restore: { show: files.show } });
-  expect(logs).toContainEqual(expect.stringContaining('has no file for booking'));
 });
+
+function testInconsistentRestores(getOptions: () => Options): void {
+  test('a restore that would lose or repeat events is refused', async () => {
+    const [source, early] = [createDirectory(), createDirectory()];
+    for (const isFirst of [true, false]) {
+      const shop = await start({ dataDir: source });
+      await book(shop);
+      await eventually(async () => expect(await shop.booking.undelivered()).toEqual([]));
+      await stopAll();
+      if (isFirst) cpSync(source, early, { recursive: true });
+    }
+    const [old, latest] = [early, source].map((dataDir) => ({
+      booking: `${dataDir}/booking/n0/log`,
+      show: `${dataDir}/show/n0/log`,
+    })) as [Record<'booking' | 'show', string>, Record<'booking' | 'show', string>];
+    const options = getOptions();
+    for (const [restore, outcome] of [
+      [{ booking: latest.booking }, 'lost'],
+      [{ show: latest.show }, 'repeated'],
+      [{ ...latest, show: old.show }, 'lost'],
+      [{ ...latest, booking: old.booking }, 'repeated'],
+    ] as const)
+      await expect(start({ ...options, restore })).rejects.toThrow(`"show" would be ${outcome}`);
+    // A machine that has data ignores its file.
+    const dataDir = options.dataDir && { dataDir: `${options.dataDir}/show` };
+    await (await serve(show, { ...common, ...options, ...dataDir, restore: latest.show })).close();
+    await expect(start({ ...options, restore: old })).rejects.toThrow('would be repeated');
+    const shop = await start({ ...options, restore: { booking: latest.booking } });
+    expect((await shop.show.get('1')).context.sold).toBe(2);
+  }, 60_000);
+}
+
+testInconsistentRestores(() => ({ dataDir: createDirectory() }));
 
 function testWarnings(getOptions: () => ServeOptions): void {
   test('backup warns about a group, remotes, and senders', async () => {
@@ -210,5 +240,6 @@ describeOnPostgres('a group on PostgreSQL', () => {
     expect(await countMissingSeats(restored)).toBe(0);
   });
 
+  testInconsistentRestores(getOptions);
   testWarnings(() => ({ ...getOptions(), shards: 2 }));
 });

@@ -11,10 +11,12 @@ export type ServiceRequestSender = (body: Body) => Promise<object>;
 
 /** A machine that was passed to `serve()`, and where its actors are stored. */
 export interface Member {
-  machine: string | undefined;
+  machine: string;
   /** The absolute data directory, or the result of `identifyDatabase`. `undefined` means in memory. */
   storage: unknown;
   schema: string | undefined;
+  /** The machine's file in the `restore` option. */
+  file?: string | undefined;
 }
 
 /** A service that runs actors in this process. */
@@ -44,6 +46,8 @@ const REMOTE_TIMEOUT_MS = 5000;
 export class ServiceRegistry {
   /** The machines of this registry's `serve()` call, whether or not they are running. */
   readonly members: Member[] = [];
+  /** Every member with a data directory waits for this before it starts. */
+  restoreCheck: Promise<void> | undefined;
   readonly #localServices: Set<LocalService>;
   readonly #clients = new Map<string, Promise<ServiceClient>>();
 

@@ -209,3 +209,31 @@ function addToRanges(ranges: StreamRecord['numbers'], number: number): StreamRec
   const last = Math.max(number, joined.at(-1)?.[1] ?? number);
   return [...before, [first, last], ...after];
 }
+
+/** Returns what would happen to some events between two machines that start from these states. */
+export function findImbalance(
+  from: string,
+  sender: DeliveriesState,
+  to: string,
+  receiver: DeliveriesState,
+): 'lost' | 'repeated' | undefined {
+  // A full map omits counters.
+  if (Math.max(sender.traffic.size, receiver.traffic.size) >= MAX_TRAFFIC_COUNTERS)
+    return undefined;
+  const count = ({ traffic }: DeliveriesState, direction: string, machine: string) => {
+    const prefix = `${JSON.stringify([direction, machine]).slice(0, -1)},`;
+    return traffic.entries().reduce((sum, [name, n]) => sum + (name.startsWith(prefix) ? n : 0), 0);
+  };
+  const hasArrived = ({ stream, number }: Delivery) => {
+    const record = receiver.arrived.get(stream) ?? receiver.earlierArrived.get(stream);
+    return record?.numbers.some(([first, last]) => first <= number && number <= last);
+  };
+  const pending = sender.sent
+    .entries()
+    .flatMap(([, deliveries]) => deliveries)
+    .filter((delivery) => delivery.to.machine === to && !hasArrived(delivery));
+  const sent = count(sender, 'to', to);
+  const accepted = count(receiver, 'from', from) + count(receiver, 'ignored', from);
+  if (accepted + pending.length > sent) return 'repeated';
+  return accepted + pending.length + count(receiver, 'refused', from) < sent ? 'lost' : undefined;
+}

@@ -133,6 +133,18 @@ describeOnPostgres('the connections to PostgreSQL', () => {
     },
   );
 
+  test('are refused if synchronous_commit = local would skip a synchronous standby', async () => {
+    const { server } = postgres;
+    onCleanup(async () => {
+      await server.configure('synchronous_standby_names', '');
+      await server.configure('synchronous_commit', 'on');
+    });
+    await server.configure('synchronous_commit', 'local');
+    await (await start(account)).close();
+    await server.configure('synchronous_standby_names', 'absent');
+    await expect(start(account)).rejects.toThrow('SET synchronous_commit = on');
+  });
+
   test('stay within their limit while the synchronous standby is away', async () => {
     const service = await start(account, { shards: 16 });
     await service.send('a', deposit);

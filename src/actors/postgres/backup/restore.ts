@@ -1,17 +1,18 @@
 import type { ActorsDefinition } from '../../../service/common/service-definition.ts';
 import type { Log } from '../../../node/api/log.ts';
-import { migrateLog } from '../../../node/storage/format.ts';
 import { UsageError } from '../../../node/wire/usage-error.ts';
 import type { ActorProgram } from '../../backend/actor-storage.ts';
 import type { BackupPages } from '../../backup/backup-pages.ts';
+import { checkRestore, decodeBackup } from '../../backup/check-restore.ts';
 import { withBackupFile } from '../../backup/paged-backup.ts';
 import type { BackupContents } from '../../../service/backup/backup.ts';
 import { DatabaseError } from '../connection/database-error.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { checkShardCount, listShards } from '../tables/layout.ts';
-import { encodeHeader, parseHeader } from '../tables/header.ts';
+import { readUnsharded } from '../shards/merge-shards.ts';
+import { decodeState, encodeHeader, parseHeader } from '../tables/header.ts';
 import { REQUIRE_FLUSH } from '../tables/lease.ts';
-import { type StoreState, toJsonb } from '../tables/rows.ts';
+import { toJsonb } from '../tables/rows.ts';
 import type { Tables } from '../tables/schema.ts';
 import { listRowBatches, type RowBatch } from './row-batches.ts';
 
@@ -37,7 +38,7 @@ interface RestoreOptions {
 /**
  * Imports a backup, or the log of a data directory, unless the machine has ever stored an actor in the database.
  *
- * @throws UsageError if the file is not a backup of this machine
+ * @throws UsageError if the file is not a backup of this machine, or doesn't fit the other machines
  */
 export async function restoreToPostgres(
   file: string,
@@ -48,6 +49,10 @@ export async function restoreToPostgres(
   const { definition, log } = options;
   // This check only avoids reading the file. `writeState` repeats it under a lock.
   const { hasStoredActor } = await readMachine(tables, tables.database.scan);
+  if (!hasStoredActor)
+    await checkRestore(options, [tables.machine], (other) =>
+      readStoredState(tables, other, options),
+    );
   const actorCount = hasStoredActor ? undefined : await importFile(file, tables, options, signal);
   if (actorCount !== undefined) return log(`Restored ${file} (actors: ${actorCount})`);
   log(
@@ -71,14 +76,14 @@ function importFile(file: string, tables: Tables, options: RestoreOptions, signa
   });
 }
 
-/** Returns the state in a backup's Raft snapshot. A large backup has further entries in its pages. */
-function decodeBackup(contents: BackupContents, { definition, program }: RestoreOptions) {
-  const { store } = program.actorStorage;
-  const snapshot = definition.restore(migrateLog(contents, program.migrations));
-  const { applied } = JSON.parse(JSON.stringify(snapshot)); // `store.restore` takes plain JSON.
-  if (applied.versions.service > store.version)
-    throw new UsageError('A newer release wrote it. Upgrade maelstate.');
-  return store.restore(applied.state, applied) as StoreState;
+/** Returns the state of another machine in the schema without its actors, unless it has never had one. */
+function readStoredState(own: Tables, machine: string, { program }: RestoreOptions) {
+  const tables = { ...own, machine, leaseName: machine };
+  return own.database.transaction(async (query) => {
+    if (!(await readMachine(tables, query)).hasStoredActor) return undefined;
+    const { header, entries } = await readUnsharded(tables, query);
+    return decodeState(program.actorStorage, header, entries).state;
+  }, 'REPEATABLE READ');
 }
 
 /** Reads the rows of a machine and of its shards. */

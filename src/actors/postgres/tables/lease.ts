@@ -13,9 +13,9 @@ const getWriteTimeout = (json: string) => TIMEOUT_MS + json.length / CHARACTERS_
 
 const NOW_MS = `extract(epoch FROM clock_timestamp())::float8 * 1000`;
 
-/** Makes the current transaction durable even if the role or the server is configured for asynchronous commit. */
-export const REQUIRE_FLUSH = `CASE current_setting('synchronous_commit')
-  WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`;
+/** Makes the current transaction durable, and waits for synchronous standbys, whatever the session's setting. */
+export const REQUIRE_FLUSH = `CASE WHEN current_setting('synchronous_commit') IN ('off', 'local')
+  THEN set_config('synchronous_commit', 'on', true) END`;
 
 /** Returns an SQL expression for the time after a duration from now, by the server's clock. */
 export const getLeaseEnd = (durationMs: number) =>

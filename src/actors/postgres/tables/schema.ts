@@ -115,11 +115,14 @@ export async function prepareSchema({ control: query }: Database, schema: string
   await discardStaleAdditions(query, schema);
 }
 
-/** Checks that the database is writable and uses UTF-8. Returns this role's name as an SQL identifier. */
+/** Checks that the database is writable, uses UTF-8, and waits for its standbys. Returns this role's name as an SQL identifier. */
 async function checkServer(query: Query): Promise<string> {
-  const [server] = await query<{ encoding: string; read_only: string; role: string }>(
+  type Setting = 'encoding' | 'role' | 'read_only' | 'commit' | 'standbys';
+  const [server] = await query<Record<Setting, string>>(
     `SELECT current_setting('server_encoding') AS encoding, quote_ident(current_user) AS role,
-       current_setting('transaction_read_only') AS read_only`,
+       current_setting('transaction_read_only') AS read_only,
+       current_setting('synchronous_commit') AS commit,
+       current_setting('synchronous_standby_names') AS standbys`,
   );
   if (server?.read_only === 'on') {
     throw new DatabaseError({ code: READ_ONLY, message: 'cannot write' });
@@ -127,6 +130,11 @@ async function checkServer(query: Query): Promise<string> {
   if (server?.encoding !== 'UTF8') {
     throw new UsageError(
       `The PostgreSQL database uses the encoding ${server?.encoding}. Use a database that was created with ENCODING 'UTF8'.`,
+    );
+  }
+  if (server.commit === 'local' && server.standbys !== '') {
+    throw new UsageError(
+      `The PostgreSQL server has synchronous standbys, but synchronous_commit = local doesn't wait for them, so a failover could lose acknowledged events. Run: ALTER ROLE ${server.role} SET synchronous_commit = on`,
     );
   }
   return server.role;
