@@ -24,6 +24,7 @@ const samples = {
   3: 'stored/3.log',
   4: 'stored/4.log',
   6: 'stored/6.log',
+  7: 'stored/7.log',
 } as const;
 
 const directory = mkdtempSync(join(tmpdir(), 'stored-'));
@@ -57,7 +58,7 @@ function start(name: string, version: Version, ...extraRecords: object[]): Servi
 
 /** @param open starts a service from a sample, and returns the process that gets the requests */
 function testSamples(prefix: string, open: (name: string, version: Version) => ServiceProcess) {
-  test.each([1, 2, 3, 4, 6] as const)(
+  test.each([1, 2, 3, 4, 6, 7] as const)(
     'actors stored by store version %i load and resume',
     async (version) => {
       const name = `${prefix}_${version}`;
@@ -94,7 +95,7 @@ function testSamples(prefix: string, open: (name: string, version: Version) => S
       await waitForState('late', 'abandoned');
       await waitForState('paying', 'paid');
       const notes = readFileSync(getLedgerPath(name), 'utf8').trim().split('\n').toSorted();
-      const charge = version < 6 ? /^charge [-\da-f]{36}:1$/ : /^charge [-\da-f]{36}:1-edbce5e7$/;
+      const charge = version < 6 ? /^charge [-\da-f]{36}:1$/ : /^charge [-\da-f]{36}:1-[\da-f]{8}$/;
       expect(notes).toEqual([expect.stringMatching(charge), 'thank ann']);
 
       // A reused idempotency key is deduplicated, and a new event reaches the child.
@@ -104,8 +105,8 @@ function testSamples(prefix: string, open: (name: string, version: Version) => S
         unknown
       >;
       expect(before).toMatchObject(view);
-      // Since version 6, the snapshot has this key in a map of its own.
-      const reused = version < 6 ? 'one' : 'maelstate.1';
+      // The snapshot of version 6 has this key in a map of its own.
+      const reused = version === 6 ? 'maelstate.1' : 'one';
       await request('boss', 'fill', reused);
       expect(await request('boss')).toMatchObject(view);
       expect(await request('boss', 'count', 'three')).toMatchObject({
@@ -124,6 +125,13 @@ function testSamples(prefix: string, open: (name: string, version: Version) => S
 
 describe('in a data directory', () => {
   testSamples('disk', start);
+
+  test('the digest of an erased key from store version 7 rejects a retry', async () => {
+    const address = await start('erased', 7).address();
+    const retry = { method: 'POST', headers: { 'idempotency-key': 'k1' }, body: '{"type":"fill"}' };
+    const response = await fetch(`${address}/order/gone`, retry);
+    expect(await response.text()).toContain('already processed');
+  }, 60_000);
 });
 
 describeOnNats('restored to a cluster of three nodes', () => {
@@ -159,8 +167,8 @@ describeOnPostgres('restored to PostgreSQL', () => {
 });
 
 test('a log from a later store version is rejected with an error that names the version', async () => {
-  const futureEntry = { term: 1, versions: { engine: 2, service: 7 } };
+  const futureEntry = { term: 1, versions: { engine: 2, service: 8 } };
   const node = start('later', 1, { after: 12, entries: [futureEntry] });
   expect(await node.waitForExit()).toBeGreaterThan(0);
-  expect(node.stderr).toContain('The cluster uses version 7 of service "actors"');
+  expect(node.stderr).toContain('The cluster uses version 8 of service "actors"');
 }, 60_000);

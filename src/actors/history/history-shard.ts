@@ -91,10 +91,10 @@ export class HistoryShard {
   }
 
   /** Compacts the file by removing lines that exceed the limits or belong to deleted actors. */
-  compact(actorExists?: (name: string) => boolean): Promise<void> {
+  compact(isRetained?: LineFilter): Promise<void> {
     return this.#queue.run(async () => {
       const before = await this.#storage.read().catch(() => EMPTY_BUFFER);
-      const after = compactHistoryLines(before, this.#limits, actorExists);
+      const after = compactHistoryLines(before, this.#limits, isRetained);
       if (after.length < before.length)
         await this.#storage.replace(after).catch(this.#onWriteResult);
       this.#length = after.length;
@@ -128,6 +128,9 @@ export class HistoryShard {
 
 const [TAB, LINE_BREAK] = [9, 10];
 
+/** Receives an actor's ID as JSON, and the start of the line's metadata. */
+type LineFilter = (name: string, head: string) => boolean;
+
 /** A line of a history file, as a range of bytes. */
 interface Line {
   start: number;
@@ -143,18 +146,14 @@ interface Line {
 export function compactHistoryLines(
   contents: Buffer,
   { events, bytes }: HistoryLimits,
-  actorExists?: (name: string) => boolean,
+  isRetained?: LineFilter,
 ): Buffer {
-  const lines = findLiveLines(contents, events, actorExists).filter(({ depth }) => depth > 0);
+  const lines = findLiveLines(contents, events, isRetained).filter(({ depth }) => depth > 0);
   return joinLines(contents, contents.length > bytes ? evictLines(lines, bytes) : lines);
 }
 
 /** Returns the last tombstone of each actor and up to `events` lines after it, newest first. */
-function findLiveLines(
-  contents: Buffer,
-  events: number,
-  actorExists: (name: string) => boolean = () => true,
-): Line[] {
+function findLiveLines(contents: Buffer, events: number, isRetained?: LineFilter): Line[] {
   const actors = new Map<string, { count: number; bytes: number }>();
   const lines: Line[] = [];
   for (let [start, end] = [0, contents.length]; end > 0; end = start) {
@@ -163,7 +162,8 @@ function findLiveLines(
     if (start === -1) break;
     if (nameEnd === -1 || nameEnd > end) continue; // Skip a torn line.
     const name = contents.toString('utf8', start + 1, nameEnd);
-    const actor = actors.get(name) ?? { count: actorExists(name) ? 0 : Infinity, bytes: 0 };
+    if (isRetained?.(name, contents.toString('latin1', nameEnd, nameEnd + 80)) === false) continue;
+    const actor = actors.get(name) ?? { count: 0, bytes: 0 };
     actors.set(name, actor);
     const isTombstone =
       end - nameEnd - 1 === HISTORY_TOMBSTONE.length &&

@@ -135,13 +135,15 @@ export class ActorHistoryStore {
   }
 
   /**
-   * Removes the history of every actor that no longer exists, even if this node missed the
-   * deletion.
+   * Removes the history of every deleted actor, even if this node missed the deletion and the ID has
+   * been reused.
    */
-  async pruneDeletedActors(actorExists: (id: string) => boolean): Promise<void> {
-    const shouldRetain = (name: string) => {
+  async pruneDeletedActors(getActor: (id: string) => PersistedActor | undefined): Promise<void> {
+    const shouldRetain = (name: string, head: string) => {
       try {
-        return actorExists(JSON.parse(name) as string);
+        const actor = getActor(JSON.parse(name) as string);
+        const beganAt = Number(/"beganAt":([\d.]+)/.exec(head)?.[1] ?? Infinity);
+        return actor !== undefined && beganAt >= (actor.beganAt ?? 0);
       } catch {
         return false; // The line is corrupt.
       }

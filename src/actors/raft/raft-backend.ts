@@ -188,7 +188,7 @@ export class RaftBackend implements Sidecar, ActorStore {
    * `minLogAgeMs` old. Raft erases deleted actors from the active log.
    */
   async #erase(minLogAgeMs: number): Promise<void> {
-    await this.#history?.pruneDeletedActors((id) => this.state?.actors.get(id) !== undefined);
+    await this.#history?.pruneDeletedActors((id) => this.state?.actors.get(id));
     await eraseQuarantinedLogs(this.#node, minLogAgeMs);
   }
 

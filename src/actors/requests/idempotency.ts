@@ -9,10 +9,12 @@ import {
   encodeUnhandledDigest,
   GENERATIONS,
   isGeneratedKey,
+  isOfEarlierActor,
   type KeyDigest,
   NEVER_EXPIRES,
   parseKeyDigest,
   parseStoredKey,
+  toErasedKey,
 } from '../store/idempotency-keys.ts';
 import { memoize } from '../../node/wire/memoize.ts';
 import { getKeyTime, KEY_TOLERANCE_MS } from '../../service/common/unique-id.ts';
@@ -91,7 +93,7 @@ function findRecord(key: string, state: HostedActorsState): KeyDigest | undefine
  * request took effect (`taken`) and, if recorded, the creation time of its actor (`beganAt`).
  * `isProvisional` marks the result of `markAsUnhandled`. Returns `undefined` if the request is new.
  *
- * @throws RpcError if the key was used for a different request.
+ * @throws RpcError if the key was used for a different request, unless a new actor has the ID by now.
  */
 export function findPreviousResult(
   record: IdempotencyRecord | undefined,
@@ -100,7 +102,9 @@ export function findPreviousResult(
 ): { taken: boolean; beganAt?: number; isProvisional?: true } | undefined {
   if (!record) return undefined;
   const { key: storedKey } = record;
-  const storedDigest = findRecord(storedKey, state);
+  const storedDigest =
+    findRecord(storedKey, state) ??
+    (isGeneratedKey(storedKey) ? undefined : findRecord(toErasedKey(storedKey), state));
   if (storedDigest === undefined) return undefined;
   if (storedDigest === true) return { taken: true };
   const { digest, expiresAt, beganAt } = parseKeyDigest(storedDigest);
@@ -112,6 +116,7 @@ export function findPreviousResult(
   }
   if (isSameRequest) return { taken, ...(beganAt !== undefined && { beganAt }) };
   const [id, key] = parseStoredKey(storedKey);
+  if (isOfEarlierActor(storedDigest, state.actors.get(id))) return undefined;
   const text = `Idempotency key "${key}" was already used for a different request to actor "${id}". Use a unique key for each request.`;
   throw new RpcError('key-already-exists', text);
 }

@@ -53,7 +53,7 @@ type Change = Type.Static<typeof Change>;
 export default defineService({
   name: 'actors',
   description: 'Stores the actors of an XState machine.',
-  version: 6,
+  version: 7,
   requests: {
     /** Makes a node the owner, and returns its fencing token. */
     claim: request({ node: Type.String() }, { token: Type.Integer() }),

@@ -1,17 +1,21 @@
 import type { Moment, VersionedMap } from 'maelstate/raft';
 import {
+  ERASED_ID,
   GENERATIONS,
   getActorKeyPrefix,
   getKeyActorId,
+  isOfEarlierActor,
   type KeyDigest,
   type KeysState,
+  outlastsErasure,
+  toErasedKey,
 } from './idempotency-keys.ts';
 import { SINCE_VERSION } from './store-versions.ts';
 
 /*
  * A deleted actor's data remains in the Raft logs and in idempotency keys. Two erasure passes
- * remove it within 16 hours. The first pass rewrites the logs. The second removes the idempotency
- * keys, which deduplicate retries until then.
+ * remove it within 16 hours. The first pass rewrites the logs, and replaces each key that a caller
+ * chose with a digest. The second removes the other keys, which deduplicate retries until then.
  */
 
 /**
@@ -66,16 +70,20 @@ export function applyErasure<S extends Erasable>(
   const next = { ...state };
   const keepsNewest = version >= SINCE_VERSION.newestRecord;
   // The keys of an actor are adjacent, so only its first key is parsed.
-  let last: { prefix: string; isDeleted: boolean } | undefined;
-  const isActorDeleted = (key: string) => {
-    if (last && key.startsWith(last.prefix)) return last.isDeleted;
+  let last: { prefix: string; actor: object | undefined } | undefined;
+  const findActor = (key: string) => {
+    if (last && key.startsWith(last.prefix)) return last.actor;
     const id = getKeyActorId(key);
-    last = { prefix: getActorKeyPrefix(id), isDeleted: !actors.has(id) };
-    return last.isDeleted;
+    last = { prefix: getActorKeyPrefix(id), actor: id === ERASED_ID ? {} : actors.get(id) };
+    return last.actor;
   };
+  const needsDigest = (key: string, digest: KeyDigest) =>
+    version >= SINCE_VERSION.erasedKeys &&
+    outlastsErasure(key, digest) &&
+    (!findActor(key) || isOfEarlierActor(digest, findActor(key)));
   for (const [key, digest] of Object.entries(erasure.keys)) {
-    if (isActorDeleted(key)) continue;
-    // The actor ID was reused.
+    if (!findActor(key) && !needsDigest(key, digest)) continue;
+    // The actor ID was reused, or an earlier store version set the key aside.
     if (!keepsNewest) next.earlierKeys = next.earlierKeys.set(key, digest);
     else if (!GENERATIONS.some((name) => state[name]?.has(key)))
       next.keys = next.keys.set(key, digest);
@@ -83,9 +91,11 @@ export function applyErasure<S extends Erasable>(
   const deletedKeys = new Map<string, KeyDigest>();
   for (const name of GENERATIONS) {
     next[name]?.forEach((digest, key) => {
-      if (!isActorDeleted(key)) return;
+      const isRetained = needsDigest(key, digest);
+      if (findActor(key) && !isRetained) return;
       next[name] = next[name]?.delete(key) as S['keys'];
-      if (!(keepsNewest && deletedKeys.has(key))) deletedKeys.set(key, digest);
+      if (isRetained) next[name] = next[name].set(toErasedKey(key), digest);
+      else if (!(keepsNewest && deletedKeys.has(key))) deletedKeys.set(key, digest);
     });
   }
   if (isFinal && erasure.left > 0 && version >= SINCE_VERSION.keyRetention) next.keysErasedAt = now;

@@ -1,3 +1,5 @@
+// oxlint-disable-next-line no-restricted-imports -- A digest is deterministic.
+import { hash } from 'node:crypto';
 import type { VersionedMap } from '../../replication/collections/versioned-map.ts';
 import { GENERATED_KEY_PREFIX } from '../../service/common/unique-id.ts';
 
@@ -14,6 +16,8 @@ import { GENERATED_KEY_PREFIX } from '../../service/common/unique-id.ts';
  *
  * If an event wasn't taken but its step had effects, `EXPIRES_AT` is `NEVER_EXPIRES`, and `BEGAN_AT`
  * follows the digest.
+ *
+ * Since store version 7, an erasure moves a deleted actor's record to the key `["", DIGEST_OF_KEY]`.
  *
  * Times are in milliseconds since the Unix epoch. The SQL in `postgres/tables/key-table.ts` also
  * recognizes the form of an unhandled event.
@@ -79,6 +83,24 @@ export const parseStoredKey = (key: string): [actorId: string, clientKey: string
   JSON.parse(key);
 
 export const getKeyActorId = (key: string): string => parseStoredKey(key)[0];
+
+/** Stands for the actor in an erased key. No actor has this ID. */
+export const ERASED_ID = '';
+
+/** Returns the form of a stored key that reveals neither the actor's ID nor the caller's key. */
+export const toErasedKey = (key: string): string =>
+  encodeStoredKey(ERASED_ID, hash('sha256', key, 'base64url').slice(0, 22));
+
+/** Returns whether an erasure must retain a record. The time in a generated key exposes a late retry. */
+export const outlastsErasure = (key: string, digest: KeyDigest): boolean =>
+  !isGeneratedKey(key) &&
+  (digest === true || (parseKeyDigest(digest).expiresAt ?? NEVER_EXPIRES) === NEVER_EXPIRES);
+
+/** Returns whether a record belongs to an earlier actor with the same ID. */
+export function isOfEarlierActor(digest: KeyDigest, actor: { beganAt?: number | undefined } = {}) {
+  const { beganAt } = digest === true ? {} : parseKeyDigest(digest);
+  return beganAt !== undefined && actor.beganAt !== undefined && beganAt !== actor.beganAt;
+}
 
 /** Returns the prefix of all stored keys of an actor. A comma follows. */
 export const getActorKeyPrefix = (actorId: string): string => `[${JSON.stringify(actorId)}`;

@@ -14,4 +14,5 @@ export const SINCE_VERSION = {
   keyRetention: 6,
   newestRecord: 6,
   pastVersions: 6,
+  erasedKeys: 7,
 };

@@ -49,6 +49,14 @@ test('the idempotency keys of a deleted actor are retained for 8 hours and erase
   expect(second.erasure?.doneAt).toBeLessThan(DELETED_AT + 24 * 3600 * 1000);
 });
 
+test('store version 7 retains a digest of a key that an earlier version set aside', () => {
+  const first = fireTimer(applyKeep(withTwoActors, createChange('ann'), DELETED_AT));
+  const second = service.ring(first, { now: service.dueAt(first), version: 7 })
+    .state as ActorsState;
+  expect(JSON.stringify(service.save(second))).not.toContain('ann');
+  expect(second.keys.get('["","QON2qP8uyQgidL6rgfrBFE"]')).toBe('a');
+});
+
 test('erasure preserves the idempotency keys of an actor that was recreated', () => {
   const recreated = applyKeep(fireTimer(applyKeep(withTwoActors, createChange('ann'))), {
     changes: [{ id: 'ann', actor: {} }],
@@ -105,7 +113,7 @@ function findFilesContaining(text: string, retriesLeft = 10): string[] {
   }
 }
 
-test("an erase request removes a deleted actor's data from every file", async () => {
+test("an erase request removes a deleted actor's data from every file, but its keys still deduplicate", async () => {
   const guest = setup({
     types: { context: {} as { mail: string }, input: {} as { mail: string } },
   }).createMachine({
@@ -118,8 +126,14 @@ test("an erase request removes a deleted actor's data from every file", async ()
   await guests.start('bob@example.org', { mail: 'bob@example.org' });
   writeFileSync(join(dataDir, 'n0/log.damaged-at-9'), 'ann@example.org');
   expect(findFilesContaining('ann@')).toContain('log');
-  await guests.end('ann@example.org');
-  await guests.end('ann@example.org');
+  const move = (id: string, mail: string) =>
+    guests.send(id, { type: 'move', mail }, { key: 'key-of-ann@' });
+  await guests.start('reused', { mail: '' });
+  for (const id of ['ann@example.org', 'reused']) {
+    await move(id, 'ann@example.com');
+    for (const _ of ['stop', 'delete']) await guests.end(id);
+  }
+  await guests.start('reused', { mail: '' });
   const headers = { [CLIENT_HEADER]: 'test', [NUMBER_HEADER]: '1' };
   const request = new Request('http://guests/erase', { method: 'POST', headers, body: '{}' });
   expect(await (await guests.fetch(request, () => true)).json()).toEqual({ type: 'erase_ok' });
@@ -131,6 +145,9 @@ test("an erase request removes a deleted actor's data from every file", async ()
     await delay(50);
   expect(findFilesContaining('ann@')).toEqual([]);
   expect(findFilesContaining('bob@')).toContain('log');
+  await expect(move('ann@example.org', 'ann@example.com')).rejects.toThrow('since been deleted');
+  await expect(move('reused', 'ann@example.com')).rejects.toThrow('since been replaced');
+  expect(await move('reused', 'eve@example.com')).toMatchObject({ taken: true });
   await guests.close();
 });
 

@@ -238,11 +238,6 @@ async function check(steps: readonly Step[], { storeVersion = service.version, s
       };
       if (isApplied || (isFinal && !promised)) promises.set(request, promise);
     }
-    if (fixture.state.actors.has('a')) continue;
-    for (const [request, promised] of promises) {
-      const lastsMs = next === 'erase' ? 0 : DELETED_RETENTION_MS;
-      if (!request.isGenerated) promised.until = Math.min(promised.until, fixture.now + lastsMs);
-    }
   }
   await world.delete('a');
   await world.pass(24 * HOUR);

@@ -173,15 +173,25 @@ function defineConformanceTests(createStore: () => ServeOptions, processCount = 
     }
   });
 
-  test('erases a deleted actor and its history', async () => {
+  test('erases a deleted actor and its history, but still deduplicates its keys', async () => {
     const first = await open();
-    await first.send('gone', { type: 'annotate', note: 'private' }, { key: 'k' });
-    await first.end('gone');
-    await first.end('gone');
+    const annotate = (service: typeof first, id: string, note = 'private') =>
+      service.send(id, { type: 'annotate', note }, { key: 'private-key' });
+    const ids = ['gone', 'gone'.repeat(120), 'reused'];
+    for (const id of ids) {
+      await annotate(first, id);
+      for (const _ of ['stop', 'delete']) await first.end(id);
+    }
+    const deposit = (service: typeof first) =>
+      service.send('reused', { type: 'deposit' }, { key: 'own' });
+    const deposited = await deposit(first);
     expect((await request(first, '/erase', 'POST')).status).toBe(200);
     const second = await open();
     await second.undelivered(); // Waits for a leader.
     expect(JSON.stringify(await readJson(second, '/backup'))).not.toMatch(/gone|private/);
+    for (const id of ids) await expect(annotate(second, id)).rejects.toThrow('already processed');
+    expect(await deposit(second)).toEqual(deposited);
+    expect(await annotate(second, 'reused', 'other')).toMatchObject({ taken: true });
     await second.send('gone', { type: 'deposit' });
     expect(JSON.stringify(await second.history('gone'))).not.toContain('private');
   });

@@ -224,7 +224,7 @@ describeOnPostgres('actors that are loaded on demand', () => {
     expect(await countRows(`idempotency_keys WHERE key !~ '^filler'`)).toBe(50_002);
   });
 
-  test('keep the keys of a deleted actor until the second erasure, and those of other actors', async () => {
+  test("keep only digests of a deleted actor's keys after the second erasure", async () => {
     const first = await start(account, { cacheSize: 0 });
     for (const id of ['gone', 'kept']) await first.send(id, deposit, { key: 'k' });
     for (const _ of ['stop', 'delete']) await call(first, 'DELETE', '/account/gone');
@@ -236,8 +236,12 @@ describeOnPostgres('actors that are loaded on demand', () => {
     await query('UPDATE @.machines SET clock = clock + 8 * 3600000');
     const second = await start(account);
     await eventually(async () =>
-      expect(await query('SELECT id FROM @.idempotency_keys')).toEqual([{ id: 'kept' }]),
+      expect(await query('SELECT id FROM @.idempotency_keys ORDER BY id')).toEqual([
+        { id: '' },
+        { id: 'kept' },
+      ]),
     );
+    expect((await call(second, 'POST', '/account/gone', deposit, 'k')).status).toBe(404);
     expect((await second.send('kept', deposit, { key: 'k' })).context.balance).toBe(1);
   });
 

@@ -1,12 +1,19 @@
 import { getSlot, SLOT_COUNT } from '../../state/slot.ts';
-import { getActorKeyPrefix, getKeyActorId } from '../../store/idempotency-keys.ts';
+import {
+  ERASED_ID,
+  getActorKeyPrefix,
+  getKeyActorId,
+  type KeyDigest,
+  outlastsErasure,
+  toErasedKey,
+} from '../../store/idempotency-keys.ts';
 import { GENERATED_KEY_PREFIX } from '../../../service/common/unique-id.ts';
 import { BULK_TIMEOUT_MS } from '../connection/database.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
 import { getShardPosition, selectShards } from './layout.ts';
-import { getEntryKeys } from './key-table.ts';
+import { getEntryKeys, insertKeys } from './key-table.ts';
 import { toRowKey } from '../../state/row-key.ts';
-import { parseData, toJsonb } from './rows.ts';
+import { parseData, parseKeyAndValue, toJsonb } from './rows.ts';
 import type { ShardTables, Tables } from './schema.ts';
 
 /*
@@ -133,7 +140,7 @@ async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal:
     const due = rows.filter((row) => row.is_due);
     if (due.length > 0) {
       const ids = due.map(({ data }) => JSON.parse(data) as string);
-      yield* deleteKeys(tables, ids);
+      yield* deleteKeys(tables, ids, passAt);
       // If an actor was deleted again in the meantime, that commit removed its mark.
       await database.scan(
         `DELETE FROM ${table} WHERE machine = $1 AND key = ANY ($2) AND orphaned_at IS NOT NULL`,
@@ -145,38 +152,55 @@ async function* eraseSlot(tables: Tables, slot: number, passAt: number, isFinal:
   }
 }
 
+/** Returns an SQL expression for an actor's `beganAt`. It is NULL if the actor is missing. */
+const selectBeganAt = (schema: string, id: string) =>
+  `(SELECT coalesce(substring(data from '"beganAt":([0-9.]+)'), '') FROM ${schema}.actors
+    WHERE machine = $1 AND id = ${id})`;
+
+/** Returns an SQL condition for a key whose actor is missing, or that `isOfEarlierActor`. */
+const isOrphan = (beganAt: string) =>
+  `(${beganAt} IS NULL OR strpos(data, ',\\"${GENERATED_KEY_PREFIX}') = 0
+    AND substring(data from ' ([0-9.]+)"]$') <> nullif(${beganAt}, ''))`;
+
 /**
- * Deletes the idempotency keys of those actors that are still missing. A key starts with `["ID",`,
- * so an actor's keys are adjacent in the primary key. Only keys that are stored as a digest must be
- * searched, which are those that exceed 400 characters together with their actor's ID.
+ * Deletes the idempotency keys of the deleted actors with these IDs, and stores digests of the keys that
+ * callers chose. A key starts with `["ID",`, so an actor's keys are adjacent in the primary key. Only
+ * keys that exceed 400 characters together with their actor's ID must be searched. See `toRowKey`.
  */
-async function* deleteKeys({ database, schema, machine }: Tables, ids: readonly string[]) {
+async function* deleteKeys(tables: Tables, ids: readonly string[], now: number) {
+  const { database, schema, machine } = tables;
   const table = `${schema}.idempotency_keys`;
   for (;;) {
     // In ASCII, `-` follows `,` and `;` follows `:`, so each range holds exactly the keys with a prefix.
     // OFFSET 0 keeps the planner from merging the scan of the digests into the outer query.
     const rows = await database.scan<{ data: string }>(
-      `${IN_INDEX_ORDER} WITH missing AS MATERIALIZED (
-         SELECT * FROM unnest($2::text[], $3::text[]) AS queued (id, prefix)
-         WHERE ${isActorMissing(schema, 'queued.id')}
+      `${IN_INDEX_ORDER} WITH deleted AS MATERIALIZED (
+         SELECT *, ${selectBeganAt(schema, 'queued.id')} AS began_at
+         FROM unnest($2::text[], $3::text[]) AS queued (id, prefix) WHERE id <> '${ERASED_ID}'
        )
-       SELECT data FROM missing, LATERAL (
+       SELECT data FROM deleted, LATERAL (
          SELECT data FROM ${table} WHERE machine = $1 AND key > prefix || ',' AND key < prefix || '-'
-         ORDER BY key LIMIT ${PAGE_SIZE}
+           AND ${isOrphan('began_at')} ORDER BY key LIMIT ${PAGE_SIZE}
        ) AS adjacent
        UNION ALL SELECT data FROM (
          SELECT id, data FROM ${table} WHERE machine = $1 AND key > 'sha256:' AND key < 'sha256;'
          ORDER BY key OFFSET 0
-       ) AS digests WHERE id IN (SELECT id FROM missing)
+       ) AS digests JOIN deleted USING (id) WHERE ${isOrphan('began_at')}
        LIMIT ${PAGE_SIZE}`,
       [machine, ids.map(toRowKey), ids.map(getActorKeyPrefix)],
       BULK_TIMEOUT_MS,
     );
-    const keys = rows.map(parseData).map(([, key]) => key);
-    if (keys.length === 0) return;
+    const records = rows.map(parseKeyAndValue<KeyDigest>);
+    if (records.length === 0) return;
+    const erased = records.flatMap(([key, digest]): typeof records =>
+      outlastsErasure(key, digest) ? [[toErasedKey(key), digest]] : [],
+    );
+    await insertKeys(tables, database.scan, erased, { createdAt: now, orphanedAt: null });
+    const keys = records.map(([key]) => key);
     // The actor may have been created again since the first statement.
     await database.scan(
-      `DELETE FROM ${table} AS stored WHERE machine = $1 AND key = ANY ($2) AND ${isActorMissing(schema, 'stored.id')};
+      `DELETE FROM ${table} AS stored WHERE machine = $1 AND key = ANY ($2)
+         AND ${isOrphan(selectBeganAt(schema, 'stored.id'))};
        DELETE FROM ${schema}.entries WHERE machine = $1 AND key = ANY ($3)`,
       [machine, keys.map(toRowKey), getEntryKeys(keys)],
       BULK_TIMEOUT_MS,

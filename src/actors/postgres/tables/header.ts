@@ -12,7 +12,7 @@ import { type Entry, ERASED_KEYS, KEY_MAPS, RESIDENT_MAPS, type StoreState } fro
 export const ENGINE_VERSION = 3;
 
 /**
- * The version of the actor state in PostgreSQL. Version 6 only changes how a Raft node retains
+ * The version of the actor state in PostgreSQL. Versions 6 and 7 only change how a Raft node retains
  * idempotency keys, which have their own table here.
  */
 export const STATE_VERSION = 4;

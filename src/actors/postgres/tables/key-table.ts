@@ -1,4 +1,4 @@
-import { type KeyDigest, KEYS_PER_GENERATION } from '../../store/idempotency-keys.ts';
+import { ERASED_ID, type KeyDigest, KEYS_PER_GENERATION } from '../../store/idempotency-keys.ts';
 import { BULK_TIMEOUT_MS, type Query } from '../connection/database.ts';
 import { GENERATED_KEY_PREFIX } from '../../../service/common/unique-id.ts';
 import { IN_INDEX_ORDER } from '../connection/statement.ts';
@@ -100,10 +100,10 @@ export async function* readEntries(tables: Tables, query: Query, condition: stri
 }
 
 /**
- * Repeating this is harmless, because it replaces only the record of an unhandled event. If a key is
- * in both generations, DISTINCT ON likewise prefers the other record.
+ * Repeating this is harmless, because it replaces only an erased key or the record of an unhandled
+ * event. If a key is in both generations, DISTINCT ON likewise prefers the other record.
  */
-async function insertKeys(
+export async function insertKeys(
   { schema, machine }: Tables,
   query: Query,
   keys: [key: string, digest: KeyDigest][],
@@ -115,7 +115,7 @@ async function insertKeys(
      SELECT DISTINCT ON (item->>0) $1::text, item->>0, item->>1, item->>2, $3::float8, $4::float8
      FROM jsonb_array_elements($2) AS item ORDER BY item->>0, item->>2 ~ ${UNHANDLED_DATA}
      ON CONFLICT (machine, key) DO UPDATE SET (data, created_at) = (excluded.data, excluded.created_at)
-     WHERE stored.data ~ ${UNHANDLED_DATA}`,
+     WHERE stored.data ~ ${UNHANDLED_DATA} OR stored.id = '${ERASED_ID}'`,
     [machine, toJsonb(rows), createdAt, orphanedAt],
     BULK_TIMEOUT_MS,
   );

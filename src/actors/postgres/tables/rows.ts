@@ -61,6 +61,7 @@ export interface RowChanges {
     entry: string | undefined,
     mayExist: boolean,
     otherEntry: string | undefined,
+    erasedKey: string | undefined,
   ][];
   /** Their history is deleted too. */
   deletedActors?: string[];

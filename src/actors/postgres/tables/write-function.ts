@@ -4,12 +4,12 @@ import { LOCK_TIMEOUT_MS } from '../connection/statement.ts';
 const ROW_LOCK_TIMEOUT_MS = 100;
 
 /**
- * Returns an SQL condition that holds if `write_changes` is missing, still copies keys to `entries`, or refers
+ * Returns an SQL condition that holds if `write_changes` is missing, ignores erased keys, or refers
  * to its tables by a former name of the schema. PostgreSQL stores a function's body as text, which a rename doesn't update.
  */
 export const isWriteFunctionOutdated = (schema: string) => `NOT EXISTS (
   SELECT FROM pg_proc WHERE pronamespace = to_regnamespace('${schema}') AND proname = 'write_changes'
-    AND strpos(prosrc, 'LOCK TABLE ${schema}.actors') > 0 AND strpos(prosrc, 'droppedKeys') = 0)`;
+    AND strpos(prosrc, 'LOCK TABLE ${schema}.actors') > 0 AND strpos(prosrc, 'item->>6') > 0)`;
 
 /** Returns the statement that takes the table locks that every commit needs. */
 export const buildTableLock = (schema: string) =>
@@ -85,6 +85,7 @@ const buildRowWrites = (schema: string, onDuplicates: string) => `
     SELECT json_agg(item->>0) INTO duplicates FROM jsonb_array_elements(changes->'keys') AS item
     WHERE item->>4 = 'false' AND coalesce(
       (SELECT true FROM ${schema}.idempotency_keys WHERE machine = p_machine AND key = item->>0),
+      (SELECT true FROM ${schema}.idempotency_keys WHERE machine = p_machine AND key = item->>6),
       CASE WHEN item->>5 IS NOT NULL THEN coalesce(
         (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>3),
         (SELECT true FROM ${schema}.entries WHERE machine = p_lease AND key = item->>5)) END);

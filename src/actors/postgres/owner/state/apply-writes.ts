@@ -4,7 +4,7 @@ import { recordOrWarn } from '../../../history/history-entry.ts';
 import type { IdempotencyRecord } from '../../../requests/idempotency.ts';
 import { toRowKey } from '../../../state/row-key.ts';
 import type { Charts } from '../../../store/charts.ts';
-import { getKeyActorId, isGeneratedKey } from '../../../store/idempotency-keys.ts';
+import { getKeyActorId, isGeneratedKey, toErasedKey } from '../../../store/idempotency-keys.ts';
 import type { DeliveryUpdates, PersistedChange } from '../../../state/stored-state.ts';
 import { type PersistedActor, WAKE_ON_TAKEOVER } from '../../../state/persisted-actor.ts';
 import {
@@ -211,7 +211,8 @@ function addKeys(
 ): void {
   changes.keys = keys.entries().map(([key, digest]) => {
     const [entry, otherEntry] = next.notes.isIndexed ? [] : getEntryKeys([key]);
-    return [...toKeyRow('keys', key, digest), entry, foundKeys.has(key), otherEntry];
+    const erased = isGeneratedKey(key) ? undefined : toErasedKey(key);
+    return [...toKeyRow('keys', key, digest), entry, foundKeys.has(key), otherEntry, erased];
   });
 }
 

@@ -1,7 +1,7 @@
 import { isRpcError } from '../../../../node/api/rpc-error.ts';
 import { EvictedKeyError } from '../../../requests/errors.ts';
 import { toRowKey } from '../../../state/row-key.ts';
-import type { KeyDigest } from '../../../store/idempotency-keys.ts';
+import { type KeyDigest, toErasedKey } from '../../../store/idempotency-keys.ts';
 import { createBatchReader } from './batch-reader.ts';
 import type { Write } from './apply-writes.ts';
 
@@ -27,7 +27,9 @@ export class KeyDeduplicator {
   readonly #readKey: (key: string) => Promise<Map<string, KeyDigest>>;
 
   constructor(readKeys: (keys: string[]) => Promise<Map<string, KeyDigest>>) {
-    this.#readKey = createBatchReader(readKeys);
+    this.#readKey = createBatchReader((keys: string[]) =>
+      readKeys(keys.flatMap((key) => [key, toErasedKey(key)])),
+    );
   }
 
   async run<T>(key: string, command: () => Promise<T>): Promise<T> {
@@ -41,7 +43,8 @@ export class KeyDeduplicator {
     // A failed lookup must not replace an unknown outcome with a definite error.
     const isUnknown = isRpcError(error) && !error.isDefinite && !(error instanceof EvictedKeyError);
     if (isChecked || isUnknown) return attempt;
-    const digest = (await this.#readKey(key)).get(key);
+    const stored = await this.#readKey(key);
+    const digest = stored.get(key) ?? stored.get(toErasedKey(key));
     if (digest === undefined) return attempt;
     this.found.set(key, digest);
     return command().finally(() => this.found.delete(key));
