@@ -1,5 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { defineReplicated, Json, lastWriterWins, request, Type } from 'maelstate/gossip';
+import { simulate } from 'maelstate/testing';
+import broadcast from '../../../machines/broadcast/broadcast.ts';
 import fc from '../../support/fast-check.ts';
 import { GossipCluster } from '../../support/gossip/cluster.ts';
 import { runs } from '../../support/runs.ts';
@@ -125,4 +127,24 @@ it('a map copies the entries after a gap only on request, and only once', () => 
   expect(readKeys(0)).toEqual([]);
   for (const _ of [1, 2]) tell(0, { type: 'data.loaded', ranges, copiesAfterGaps: true });
   expect([readKeys(0), cluster.getStatus(0).entries]).toEqual([['a'], 1]);
+});
+
+it('a simulated node with asService delivers a write in one hop, and repairs lost publishes', async () => {
+  const test = {
+    node: broadcast,
+    workload: 'broadcast',
+    nodeCount: 5,
+    timeLimit: 4,
+    rate: 20,
+  } as const;
+  const options = { asService: true };
+  const { results } = await simulate({ ...test, options, latency: 50, seed: 1 });
+  expect((results.workload as any)['stable-latencies'][1]).toBeLessThanOrEqual(50);
+  const { valid } = await simulate({
+    ...test,
+    options,
+    nemesis: ['partition', 'loss'],
+    nemesisInterval: 1,
+  });
+  expect(valid).toBe(true);
 });
