@@ -18,8 +18,10 @@ const STREAM = { writes: 100, intervalMs: 20 };
 const CONCURRENT = { writes: 20_000, width: 1000 };
 /** Longer than the default staleness, so that no earlier write is still being replicated. */
 const PAUSE_MS = 1000;
-const SINGLE = { writes: 5, intervalMs: PAUSE_MS };
+const SINGLE = { writes: 2, intervalMs: PAUSE_MS };
 const CONTROL = 'NATS KV';
+const FLOOR = 'bare publish and PING';
+const IDLE_MAPS = 10;
 
 const folder = mkdtempSync(join(tmpdir(), 'shared-state-'));
 const children = [];
@@ -32,24 +34,24 @@ function readCpuMs(pids) {
   return files.reduce((sum, file) => sum + parseInt(readFileSync(file, 'utf8')) / 1e6, 0);
 }
 
-async function startServer(port) {
-  const server = await startNats(folder, port);
+async function startServer(port, directory = folder) {
+  const server = await startNats(directory, port);
   children.push(server.child);
   return server;
 }
 
+async function startPeer(options) {
+  const child = fork(join(import.meta.dirname, 'stores.mjs'), [JSON.stringify(options)]);
+  children.push(child);
+  await once(child, 'message');
+  return child;
+}
+
 /** Starts three processes. For gossip, the first is the hub. */
 async function startCluster(options, server) {
-  const withId = (id) => (options.isKv ? options : { ...options, id });
-  const startPeer = async (id) => {
-    const child = fork(join(import.meta.dirname, 'stores.mjs'), [JSON.stringify(withId(id))]);
-    children.push(child);
-    await once(child, 'message');
-    return child;
-  };
-  const first = await startPeer('first');
-  const watcher = await startPeer('watcher');
-  const store = await openStore(withId('writer'));
+  const first = await startPeer({ ...options, id: 'first' });
+  const watcher = await startPeer({ ...options, id: 'watcher' });
+  const store = await openStore({ ...options, id: 'writer' });
   const sightings = [];
   watcher.on('message', (sighting) => sightings.push(sighting));
   let count = 0;
@@ -139,7 +141,8 @@ async function testOutage(server, clusters) {
 }
 
 const setups = {
-  [CONTROL]: { isKv: true },
+  [CONTROL]: { store: 'kv' },
+  [FLOOR]: { store: 'bare' },
   gossip: {},
   'gossip, data directory': { dataDir: join(folder, 'gossip') },
 };
@@ -155,11 +158,21 @@ const titles = {
 
 try {
   const server = await startServer();
+  const idleServer = await startServer(undefined, mkdtempSync(join(folder, 'idle-')));
   const clusters = [];
   for (const [name, options] of Object.entries(setups)) {
     const location = { nats: server.url, cluster: `bench${clusters.length}` };
     clusters.push([name, await startCluster({ ...options, ...location }, server)]);
   }
+  const idle = {};
+  for (const role of ['hub', 'follower'])
+    idle[role] = await startPeer({ nats: idleServer.url, cluster: 'idle', mapCount: IDLE_MAPS });
+  // V8 collects the garbage of a start within the first minute.
+  const readIdle = () => ({
+    at: now(),
+    ms: Object.values(idle).map(({ pid }) => readCpuMs([pid])),
+  });
+  const idleStart = delay(60_000).then(readIdle);
   const measurements = clusters.map(([name, cluster]) => [name, () => measure(cluster)]);
   const results = await alternate(Object.fromEntries(measurements), ROUNDS);
   for (const [figure, title] of Object.entries(titles)) {
@@ -176,9 +189,20 @@ try {
       ]),
     ]);
   }
+  const [before, after] = [await idleStart, readIdle()];
+  process.stdout.write(`\nCPU time per second of an idle process with ${IDLE_MAPS} maps\n`);
+  const perSecond = (index) =>
+    (1000 * (after.ms[index] - before.ms[index])) / (after.at - before.at);
+  printTable(Object.keys(idle).map((role, index) => [role, `${perSecond(index).toFixed(2)} ms`]));
   process.stdout.write('\nwhile NATS is down\n');
   const heading = ['', 'read', 'write', 'watcher sees that write after NATS returns'];
-  printTable([heading, ...(await testOutage(server, clusters))]);
+  printTable([
+    heading,
+    ...(await testOutage(
+      server,
+      clusters.filter(([name]) => name !== FLOOR),
+    )),
+  ]);
   await Promise.all(clusters.map(([, cluster]) => cluster.close()));
 } finally {
   for (const child of children) child.kill('SIGKILL');

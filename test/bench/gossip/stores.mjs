@@ -1,45 +1,62 @@
 // The stores that `shared-state.mjs` compares. Run as a program, this file is one of a store's other
 // processes, and reports each value that its watcher sees.
 import { Kvm } from '@nats-io/kv';
-import { jetstream } from '@nats-io/jetstream';
+import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
-import { defineReplicated, lastWriterWins, request, Type } from 'maelstate/gossip';
+import { sharedMap } from 'maelstate/gossip';
 import { serve } from 'maelstate/service';
 
 export const WATCHED_KEY = 'watched';
 
+const RECONNECTION = { maxReconnectAttempts: -1, reconnectTimeWait: 250 };
+
 /** A clock that all processes of a host share, in milliseconds. */
 export const now = () => Number(process.hrtime.bigint()) / 1e6;
 
-const map = defineReplicated({
-  name: 'map',
-  requests: {
-    put: request({ key: Type.String(), value: Type.String() }),
-    get: request({ key: Type.String() }, { value: Type.String() }),
-  },
-  isRead: ({ type }) => type === 'get',
-  value: lastWriterWins(),
-  answer: {
-    put: (_, { key, value }) => ({ change: { [key]: value }, reply: {} }),
-    get: (values, { key }) => ({ reply: { value: values[key] ?? '' } }),
-  },
-});
-
-async function openGossip(options) {
-  const service = await serve(map, { ...options, nodes: 'auto', log() {} });
+async function openGossip({ mapCount = 1, ...options }) {
+  const maps = Array.from({ length: mapCount }, (_, index) => [`map${index}`, sharedMap()]);
+  const services = await serve(Object.fromEntries(maps), { ...options, nodes: 'auto', log() {} });
+  for (const [name] of maps) await services[name].set('start', '');
+  const { get, set, watch } = services.map0;
   return {
-    get: async (key) => (await service.get({ key })).value,
-    put: (key, value) => service.put({ key, value }),
+    get,
+    put: set,
     async *watch(key) {
-      for await (const { value } of service.watch({ type: 'get', key })) yield value;
+      for await (const { value } of watch(key)) yield value;
     },
-    close: () => service.close(),
+    close: () => services.close(),
+  };
+}
+
+/** The least that gossip's promises cost: a publish that the peers and a stream get, and then a PING. */
+async function openBare({ nats, cluster }) {
+  const connection = await connect({ servers: nats, noEcho: true, ...RECONNECTION });
+  const manager = await jetstreamManager(connection);
+  await manager.streams.add({ name: cluster, subjects: [cluster], no_ack: true });
+  const map = new Map();
+  const messages = connection.subscribe(cluster);
+  let confirmed;
+  return {
+    get: async (key) => map.get(key),
+    put(key, value) {
+      map.set(key, value);
+      connection.publish(cluster, JSON.stringify([key, value]));
+      confirmed ??= Promise.resolve().then(() => ((confirmed = undefined), connection.flush()));
+      return confirmed;
+    },
+    async *watch(watched) {
+      for await (const message of messages) {
+        const [key, value] = message.json();
+        map.set(key, value);
+        if (key === watched) yield value;
+      }
+    },
+    close: () => connection.close(),
   };
 }
 
 async function openBucket({ nats, cluster }) {
-  const reconnection = { maxReconnectAttempts: -1, reconnectTimeWait: 250 };
-  const connection = await connect({ servers: nats, ...reconnection });
+  const connection = await connect({ servers: nats, ...RECONNECTION });
   const bucket = await new Kvm(jetstream(connection, { timeout: 1000 })).create(cluster);
   return {
     get: async (key) => (await bucket.get(key))?.string(),
@@ -51,7 +68,8 @@ async function openBucket({ nats, cluster }) {
   };
 }
 
-export const openStore = ({ isKv, ...options }) => (isKv ? openBucket : openGossip)(options);
+export const openStore = ({ store = 'gossip', ...options }) =>
+  ({ gossip: openGossip, kv: openBucket, bare: openBare })[store](options);
 
 if (process.argv[1] === import.meta.filename) {
   process.on('disconnect', () => process.exit());
