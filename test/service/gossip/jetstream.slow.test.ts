@@ -1,3 +1,5 @@
+import { spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -204,6 +206,46 @@ describeOnNats('a gossip service without disks, on JetStream', () => {
         ['second', 2],
       ]);
     }, 300_000);
+
+  test('erases a deleted value from every file of three servers, with compression', async () => {
+    const servers = await startThreeServers();
+    const subjects = ['maelstate.app.all.stored.>'];
+    // Servers before 2.10 ignore the compression, for which the JetStream client would throw.
+    const config = {
+      name: 'maelstate-app',
+      subjects,
+      discard: 'new',
+      num_replicas: 3,
+      compression: 's2',
+    };
+    const connection = await connect({ servers: servers[0]!.url });
+    const create = () =>
+      connection.request('$JS.API.STREAM.CREATE.maelstate-app', JSON.stringify(config));
+    await waitUntil(() =>
+      create().then(
+        (reply) => !reply.json<any>().error,
+        () => false,
+      ),
+    );
+    await connection.close();
+    // A text without repetition stays readable in a compressed file.
+    const secret = randomUUID();
+    const countServers = () =>
+      servers.filter(({ folder }) => spawnSync('grep', ['-rqs', secret, folder]).status === 0)
+        .length;
+    const map = await serve(sharedMap(), alone(servers[0]!));
+    await map.set('key', secret);
+    await map.set('kept', 1);
+    await map.delete('key').finally(map.close);
+    await waitUntil(() => countServers() === 3);
+
+    const { now } = Date;
+    const clock = jest.spyOn(Date, 'now').mockImplementation(() => now() + 55 * 60_000);
+    const later = await serve(sharedMap(), alone(servers[0]!));
+    await waitUntil(() => countServers() === 0).finally(() => clock.mockRestore());
+    expect(await later.entries().finally(later.close)).toEqual([['kept', 1]]);
+    await Promise.all(servers.map((server) => server.kill()));
+  });
 
   test("erases a deleted and an expired value from the server's files within an hour", async () => {
     const server = await startServer();
