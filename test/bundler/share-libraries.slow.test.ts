@@ -10,7 +10,7 @@ import { parseNodeArguments } from '../../src/node/runtime/options/command-line.
 const { createRequire } = runInThisContext('process').getBuiltinModule('node:module');
 const { bundleNode } = createRequire(import.meta.url)('../../dist/node-bundler.js');
 
-const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'share-engine-')));
+const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'share-libraries-')));
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
 fs.writeFileSync(join(root, 'state.ts'), 'export const value = new Map();');
@@ -56,7 +56,23 @@ describe.each(['run', 'debug'])('in a %s bundle, each instance has its own', (mo
     ['growingSet', 1, `${IMPORT_ENGINE} const value = growingSet;`],
     ['counter', 1, `${IMPORT_ENGINE} import { counter as value } from 'maelstate/gossip';`],
     ['view', 1, `${IMPORT_ENGINE} import { view as value } from 'maelstate/gossip';`],
-    ['files before the engine', 3, `import { value } from './state.ts'; ${IMPORT_ENGINE}`],
+    ['files before the engine', 1, `import { value } from './state.ts'; ${IMPORT_ENGINE}`],
+    [
+      'machines',
+      1,
+      `${IMPORT_ENGINE} import { type Actor, setup } from 'xstate'; const value = setup({});`,
+    ],
+    [
+      'protocols',
+      1,
+      `${IMPORT_ENGINE} import { defineProtocol } from 'maelstate'; const value = defineProtocol({});`,
+    ],
+    [
+      'XState namespace',
+      3,
+      `${IMPORT_ENGINE} import * as x from 'xstate'; const value = x.createActor;`,
+    ],
+    ['XState that it requires', 3, `${IMPORT_ENGINE} const value = require('xstate').createActor;`],
     ['XState', 3, `${IMPORT_ENGINE} import { createActor as value } from 'xstate';`],
     ['XState in another file', 3, `${IMPORT_ENGINE} import { value } from './actors.ts';`],
     ['TypeBox', 3, `${IMPORT_ENGINE} import { Settings as value } from 'typebox/system';`],
