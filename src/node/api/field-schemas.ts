@@ -12,7 +12,7 @@ type Result = StandardSchemaV1.Result<unknown>;
 type Validate = (value: unknown) => Result | undefined;
 
 /** Returns the validator of a field's Standard Schema, or `undefined` for a TypeBox schema. */
-function getValidator(field: unknown): Validate | undefined {
+export function getValidator(field: unknown): Validate | undefined {
   if (Array.isArray(field)) {
     const [schema, , fallback] = field;
     const validate = getValidator(schema);

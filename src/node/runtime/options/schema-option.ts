@@ -95,6 +95,9 @@ function parseCandidates(text: string, { type, title, items }: OptionSchema): un
 function describeExpectedValue(schema: TSchema & OptionSchema, text: string): string {
   const { type, expected, items } = schema;
   if (expected) return `must be ${expected}`;
+  // If a value has the right type, only its refinement can say what is wrong.
+  const [, [refusal]] = Errors(schema, parseCandidates(text, schema)[0]);
+  if (refusal?.keyword === '~refine') return refusal.message;
   if (type === 'number' || type === 'integer')
     return `must be ${describeRange(schema)}${formatCommaHint(text)}`;
   const choices = items && getChoices(items);
