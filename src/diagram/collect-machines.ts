@@ -13,7 +13,8 @@ export function collectMachines(...roots: AnyStateMachine[]): Map<string, AnySta
   return machinesByName;
 }
 
-function createUniqueName(existing: ReadonlyMap<string, unknown>, id: string): string {
+/** Returns `id`, with a numeric suffix if that name exists. */
+export function createUniqueName(existing: ReadonlyMap<string, unknown>, id: string): string {
   let name = id;
   for (let suffix = 2; existing.has(name); suffix++) name = `${id}-${suffix}`;
   return name;

@@ -1,4 +1,5 @@
 import type { ElkPoint } from 'elkjs/lib/elk-api.js';
+import type { CoverageMark } from '../node/statechart/chart.ts';
 import type { Box, ChartLayout, PlacedEdge, PlacedState } from './layout.ts';
 import { EDGE_LABEL, LINE_HEIGHT, STATE } from './metrics.ts';
 
@@ -27,10 +28,7 @@ export function drawChart(
       ({ dot, points }) =>
         `<g class="initial"><circle cx="${dot.x + dot.width / 2}" cy="${dot.y + dot.height / 2}" r="${dot.width / 2}"/>${drawArrow(points)}</g>`,
     ),
-    ...edges.map(
-      ({ edge, points }) =>
-        `<g class="edge" ${formatEdgeAttributes(edge)}>${drawArrow(points)}</g>`,
-    ),
+    ...edges.map(({ edge, points }) => `<g ${formatEdgeAttributes(edge)}>${drawArrow(points)}</g>`),
     ...edges.map(drawLabel),
   ].join('\n');
 }
@@ -53,9 +51,11 @@ function drawState({ state, lines, isRegion, ...box }: PlacedState): string {
   }
   lines.forEach((line, index) => {
     const lineY = y + STATE.titleHeight + STATE.padding / 2 + (index + 0.75) * LINE_HEIGHT;
-    elements.push(drawText(x + STATE.padding, lineY, line, 'line'));
+    // The last lines are the targetless transitions.
+    const reaction = state.reactions[index - lines.length + state.reactions.length];
+    elements.push(drawText(x + STATE.padding, lineY, line, markClass('line', reaction)));
   });
-  const className = hasChildren ? 'state outer' : 'state';
+  const className = markClass(hasChildren ? 'state outer' : 'state', state);
   return `<g class="${className}" data-state="${escapeSvgText(state.path)}">${elements.join('')}</g>`;
 }
 
@@ -66,11 +66,15 @@ function drawLabel({ edge, label }: PlacedEdge): string {
     drawText(x + EDGE_LABEL.padding, y + EDGE_LABEL.padding + (index + 0.75) * LINE_HEIGHT, line),
   );
   const backdrop = `<rect x="${x}" y="${y}" width="${width}" height="${height}" rx="3"/>`;
-  return `<g class="edge" ${formatEdgeAttributes(edge)}>${backdrop}${texts.join('')}</g>`;
+  return `<g ${formatEdgeAttributes(edge)}>${backdrop}${texts.join('')}</g>`;
 }
 
-function formatEdgeAttributes({ source, target, trigger }: PlacedEdge['edge']): string {
-  return `data-source="${escapeSvgText(source)}" data-target="${escapeSvgText(target)}" data-trigger="${escapeSvgText(trigger)}"`;
+const markClass = (className: string, part: CoverageMark | undefined) =>
+  part?.isUnreached ? `${className} unreached` : className;
+
+function formatEdgeAttributes(edge: PlacedEdge['edge']): string {
+  const { source, target, trigger } = edge;
+  return `class="${markClass('edge', edge)}" data-source="${escapeSvgText(source)}" data-target="${escapeSvgText(target)}" data-trigger="${escapeSvgText(trigger)}"`;
 }
 
 function drawArrow(points: ElkPoint[]): string {

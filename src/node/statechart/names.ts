@@ -35,6 +35,29 @@ export function getActionLabel(action: unknown): string {
 }
 
 /**
+ * Like `getActionLabel`, and adds the message type to an inline `send` if it is a literal. Durable
+ * actors store the labels of `getActionLabel`, so those can't change.
+ */
+export function getDetailedActionLabel(action: unknown): string {
+  const label = getActionLabel(action);
+  if (label !== 'send' || typeof action !== 'function') return label;
+  const { event } = action as unknown as BuiltinActionFields;
+  const type =
+    typeof event === 'function' ? readMessageType(String(event)) : Object(event).body?.type;
+  return typeof type === 'string' ? `send ${type}` : label;
+}
+
+/** Reads the `type` from the only `body: { … }` in some code, unless a spread can replace it. */
+function readMessageType(code: string): string | undefined {
+  const [, first, ...others] = code.split(/(?<![.\w])body\s*(?=:|,|\})/);
+  if (first === undefined || others.length > 0) return undefined;
+  let rest = /^:\s*\{([^]*)/.exec(first)?.[1] ?? '';
+  const nested = /\{[^{}()[\]]*\}|\([^{}()[\]]*\)|\[[^{}()[\]]*\]/;
+  while (/^[^}]*[{([]/.test(rest) && nested.test(rest)) rest = rest.replace(nested, '_');
+  return /^(?:[^}]*,)?\s*type:\s*(["'`])([^"'`$]+)\1\s*(?:,(?![^}]*\.\.\.)|\})/.exec(rest)?.[2];
+}
+
+/**
  * Returns a guard's diagram label. Combined guards are written with `and`, `or`, and `not`.
  *
  * @param group encloses an operand that is itself a list of guards

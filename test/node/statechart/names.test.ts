@@ -35,7 +35,7 @@ describe('naming of inline implementations in diagrams and JSON', () => {
     ['assign term, vote', assign({ term: 1, vote: () => null })],
     ['assign', assign(() => ({}))],
     ['send', emit({ type: 'send', dest: 'n1', body: {} })],
-    ['send', emit(() => ({ type: 'send', dest: 'n1', body: { type: 'gossip' } }))],
+    ['send gossip', emit(() => ({ type: 'send', dest: 'n1', body: { type: 'gossip' } }))],
     ['emit disk.append', emit(() => ({ type: 'disk.append', records: [] }))],
     ['emit', emit((({ context }: never) => context) as never)],
     ['raise elected', raise({ type: 'elected' })],
@@ -116,4 +116,36 @@ describe('naming of inline implementations in diagrams and JSON', () => {
       context: {},
     });
   });
+});
+
+const send = { type: 'send', dest: 'n1' };
+
+it.each<[unknown, string]>([
+  [{ ...send, body: { type: 'ack' } }, 'send ack'],
+  [({ event }: any) => ({ type: 'send', body: { type: 'ack', seq: event.body.seq } }), 'send ack'],
+  [
+    ({ context }: any) => ({ type: 'send', body: { all: [...context.all], type: 'push' } }),
+    'send push',
+  ],
+  [
+    ({ event }: any) => ({ type: 'send', body: { type: 'push', all: [...event.all] } }),
+    'send push',
+  ],
+  [({ event }: any) => ({ type: 'send', body: { type: 'ack', ...event.body } }), 'send'],
+  [
+    ({ event }: any) => ({ type: 'send', body: { type: event.type, inner: { type: 'x' } } }),
+    'send',
+  ],
+  [({ event }: any) => ({ type: 'send', body: { type: `${event.type}_ok` } }), 'send'],
+  [({ event }: any) => ({ type: 'send', body: event.ok ? { type: 'a' } : { type: 'b' } }), 'send'],
+  [({ event: { body } }: any) => ({ type: 'send', body, other: { type: 'x' } }), 'send'],
+  [
+    ({ event }: any) =>
+      event.ok ? { type: 'send', body: { type: 'a' } } : { type: 'send', body: { type: 'b' } },
+    'send',
+  ],
+])('labels an inline send with its message type only if that is certain (%#)', (event, label) => {
+  const machine = createMachine({ entry: emit(event as never) });
+  expect(readChart(machine).root.entry).toEqual([label]);
+  expect(JSON.parse(formatMachineJson(machine)).entry).toBe(label);
 });
