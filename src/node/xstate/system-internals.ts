@@ -115,3 +115,15 @@ export function watchTimers(root: AnyActor, { onSchedule, onCancel }: TimerListe
     cancel(source, id);
   };
 }
+
+/** Reports each event that one of a system's actors sends to another, or to itself. */
+export function watchActorEvents(root: AnyActor, onSend: (event: AnyEventObject) => void): void {
+  const system = root.system as {
+    _relay?(source: unknown, target: object, event: AnyEventObject): void;
+  };
+  const { _relay: relay } = system;
+  system._relay = (source, target, event) => {
+    if (source) onSend(event);
+    relay?.(source, target, event);
+  };
+}

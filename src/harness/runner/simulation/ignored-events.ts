@@ -9,7 +9,11 @@ import {
   getParentActor,
   isStateMachine,
 } from '../../../node/xstate/internals.ts';
-import { watchIgnoredEvents, watchTimers } from '../../../node/xstate/system-internals.ts';
+import {
+  watchActorEvents,
+  watchIgnoredEvents,
+  watchTimers,
+} from '../../../node/xstate/system-internals.ts';
 import { hasMissingValues } from '../../checkers/checker.ts';
 import { type Nanoseconds, NANOSECONDS_PER_SECOND } from '../../cluster/time/clock.ts';
 import { formatCountedNoun } from '../../utils/format.ts';
@@ -19,9 +23,10 @@ import type { TestOutcome } from '../test-run.ts';
 import { MachineActivity } from './machine-activity.ts';
 import { formatChildSuffix, formatNodes, toRow } from './machine-rows.ts';
 
-/** The messages of one type that machines ignored in one state. */
+/** The messages, or the events from other actors, of one type that machines ignored in one state. */
 interface IgnoredMessages {
   type: string;
+  noun: 'message' | 'event';
   /** Names the state, and the machine unless it is the root. */
   place: string;
   /** Whether the state has a transition for the type, so that its guard was false. */
@@ -38,7 +43,7 @@ interface StoppedTimer {
 }
 
 /**
- * Records the messages and timers that took no transition in the machines of a simulation. XState
+ * Records the messages, events, and timers that took no transition in the machines of a simulation. XState
  * discards such events silently. Correct nodes rely on that too, so only a failed test lists them.
  */
 export class IgnoredEvents {
@@ -48,9 +53,12 @@ export class IgnoredEvents {
   readonly #stoppedTimers = new Map<EndpointId, StoppedTimer[]>();
   readonly #activity = new MachineActivity();
   readonly #watchers = new WeakMap<object, (actor: AnyActor) => void>();
+  readonly #isBuiltIn: boolean;
 
-  constructor(now: () => Nanoseconds) {
+  /** @param isBuiltIn Whether the machine is maelstate's own, whose events would tell a user nothing. */
+  constructor(now: () => Nanoseconds, isBuiltIn = false) {
     this.#now = now;
+    this.#isBuiltIn = isBuiltIn;
   }
 
   /** Call this with each new actor. A node creates its root actor first. */
@@ -90,6 +98,8 @@ export class IgnoredEvents {
       },
       onCancel: (actor, id) => stopped.get(actor)?.delete(id),
     });
+    const sentTypes = new Set<string>();
+    if (!this.#isBuiltIn) watchActorEvents(root, ({ type }) => sentTypes.add(type));
     return watchIgnoredEvents(root, {
       onIgnored: (actor, event) => {
         if (isMessage(event)) {
@@ -99,6 +109,10 @@ export class IgnoredEvents {
           const name = nameGuardedTimer(actor, event.type);
           const timers = getOrAdd(stopped, actor, () => new Map());
           if (name) timers.set(event.type, { node, name, firedAt: this.#now() });
+        } else if (sentTypes.has(event.type) && !event.type.startsWith('xstate.')) {
+          // A false guard is the machine's decision about an event that it knows.
+          if (!findHandlingState(actor, event.type))
+            this.#addMessage(node, actor, event.type, 'event');
         }
       },
       onHandled: (actor, event, transitions) => {
@@ -115,11 +129,16 @@ export class IgnoredEvents {
     });
   }
 
-  #addMessage(node: EndpointId, actor: AnyActor, type: string): void {
+  #addMessage(
+    node: EndpointId,
+    actor: AnyActor,
+    type: string,
+    noun: IgnoredMessages['noun'] = 'message',
+  ): void {
     const place = `${formatStateSuffix(actor.getSnapshot().value)}${formatChildSuffix(actor)}`;
-    const group = getOrAdd(this.#messages, `${type}${place}`, () => {
+    const group = getOrAdd(this.#messages, `${noun} ${type}${place}`, () => {
       const isGuarded = findHandlingState(actor, type) !== undefined;
-      return { type, place, isGuarded, count: 0, nodes: new Set<EndpointId>() };
+      return { type, noun, place, isGuarded, count: 0, nodes: new Set<EndpointId>() };
     });
     group.count++;
     group.nodes.add(node);
@@ -151,12 +170,13 @@ function nameGuardedTimer(actor: AnyActor, type: string): string | undefined {
 function describeMessages(groups: readonly IgnoredMessages[]): string[] {
   return groups
     .toSorted((a, b) => Number(a.isGuarded) - Number(b.isGuarded) || b.count - a.count)
-    .map(({ type, place, isGuarded, count, nodes }) => {
-      const messages = formatCountedNoun(count, `${quote(type)} message`);
+    .map(({ type, noun, place, isGuarded, count, nodes }) => {
+      const messages = formatCountedNoun(count, `${quote(type)} ${noun}`);
       const reason = isGuarded
         ? 'no guard passed'
         : 'no active state has a transition for that type';
-      return `${formatNodes([...nodes])} ignored ${messages}${place}, because ${reason}`;
+      const advice = noun === 'event' && type === 'send' ? '. To send a message, use emit' : '';
+      return `${formatNodes([...nodes])} ignored ${messages}${place}, because ${reason}${advice}`;
     });
 }
 

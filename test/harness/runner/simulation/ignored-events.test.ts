@@ -1,6 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
 import { defineProtocol, Json, message, reply, request } from 'maelstate';
-import { assign, createMachine, emit, forwardTo, raise, setup, stopChild } from 'xstate';
+import {
+  assign,
+  createMachine,
+  emit,
+  forwardTo,
+  raise,
+  sendParent,
+  setup,
+  stopChild,
+} from 'xstate';
 import { simulate } from '../../../../src/testing.ts';
 
 const schemas = defineProtocol({
@@ -171,5 +180,25 @@ describe('the summary of a simulation with a missing value', () => {
   it('has neither row if no value is missing', async () => {
     const config = region('up', { on: { gossip: { actions: store } } });
     expect(await getRows(config, /handled|states/)).toEqual([]);
+  });
+});
+
+describe('events between actors', () => {
+  const createParent = (type: string, on = {}) => ({
+    invoke: { src: createMachine({ entry: sendParent({ type }) }) },
+    on: { gossip: {}, ...on },
+  });
+
+  it('lists an event without a transition, and suggests emit for a send', async () => {
+    expect(await getRows(createParent('redy'))).toEqual([
+      `n0 and n1 ignored 2 "redy" events, ${NO_TRANSITION}`,
+    ]);
+    expect(await getRows(createParent('send'))).toEqual([
+      `n0 and n1 ignored 2 "send" events, ${NO_TRANSITION}. To send a message, use emit`,
+    ]);
+  });
+
+  it('omits an event whose guard was false', async () => {
+    expect(await getRows(createParent('ready', { ready: { guard: never } }))).toEqual([]);
   });
 });
