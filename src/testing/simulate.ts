@@ -2,6 +2,13 @@ import { fileURLToPath } from 'node:url';
 import type { AnyStateMachine } from 'xstate';
 import { loadNodeInTest } from '../bundler/load-node-in-test.ts';
 import type { Level } from '../node/api/log.ts';
+import { addChallengeFinding } from '../harness/challenges/assess.ts';
+import { type Challenge, findChallenge } from '../harness/challenges/challenges.ts';
+import { type Figures, measureFigures } from '../harness/challenges/figures.ts';
+import { listChallengeOptions } from '../harness/challenges/generate-challenge-options.ts';
+import { checkCoverageSupport } from '../harness/coverage/coverage-recorder.ts';
+import { type Coverage, summarizeCoverage } from '../harness/coverage/coverage.ts';
+import type { RecordedRun } from '../harness/report/recording/record-run.ts';
 import { selectRules, type Validity } from '../harness/checkers/finding.ts';
 import type { Results } from '../harness/checkers/checker.ts';
 import { NodeWarnings } from '../harness/cluster/node-warnings.ts';
@@ -12,9 +19,10 @@ import {
   completeOptions,
   type GivenOptions,
   resolveFaultSchedule,
+  type TestOptions,
   testSchema,
 } from '../harness/runner/test-options.ts';
-import { runSimulation } from '../harness/runner/simulate.ts';
+import { runSimulation, type Simulation } from '../harness/runner/simulate.ts';
 import type { NodeLog } from '../harness/report/report-data.ts';
 import { explainRun } from '../harness/report/explain-run.ts';
 import type { JournalLine } from '../harness/results/read-journal.ts';
@@ -30,7 +38,7 @@ import {
   type NodeUnderTest,
   omitUndefined,
 } from './node-under-test.ts';
-import { type NodeDefinition } from '../node/api/define-node.ts';
+import { type NodeDefinition, toNodeDefinition } from '../node/api/define-node.ts';
 
 /**
  * Options for `simulate()`. They match the flags of `maelstate test`, and only `node` and
@@ -41,7 +49,21 @@ import { type NodeDefinition } from '../node/api/define-node.ts';
 export interface SimulatedTest extends GivenOptions, NodeUnderTest {
   /** Whether warnings, such as a duplicate in a read, also make the test invalid. Defaults to `false`. */
   strict?: boolean;
+  /** Whether to report the states and transitions that no node reached. Defaults to `false`. */
+  coverage?: boolean;
 }
+
+/**
+ * Options for `simulate()` that run a Gossip Glomers challenge, as `maelstate challenge` does. The
+ * challenge sets the workload and the defaults of the other options.
+ */
+export interface SimulatedChallenge extends Omit<SimulatedTest, 'workload'> {
+  /** The challenge's ID, such as `3d`. The test is valid only if it meets the challenge's targets. */
+  challenge: string;
+}
+
+/** Options whose `node` can also be the URL of the node's file. */
+type WithAnyNode<T> = Omit<T, 'node'> & { node: NodeDefinition | AnyStateMachine | URL };
 
 const simulationDefaults = { timeLimit: 10, rate: 10, nemesisInterval: 2, seed: 0 };
 
@@ -64,6 +86,10 @@ export interface SimulatedOutcome {
   summary: string;
   /** Findings and statistics, with Maelstrom's field names. */
   results: Results;
+  /** The messages per operation and the latencies, which challenges set targets for. */
+  figures: Figures;
+  /** The states and transitions that no node reached. Set if the `coverage` option is. */
+  coverage?: Coverage;
   /** The history of client operations and injected faults. */
   history: HistoryEvent[];
   /** All messages that nodes and clients sent, in order. */
@@ -94,21 +120,48 @@ export let simulate: {
    * assert.equal(valid, true, summary);
    */
   simulate(
-    test: Omit<SimulatedTest, 'node'> & { node: NodeDefinition | AnyStateMachine | URL },
+    test: WithAnyNode<SimulatedTest> | WithAnyNode<SimulatedChallenge>,
   ): Promise<SimulatedOutcome>;
   /** Simulates a machine object. The nodes share its module, and no invariants are checked. */
   simulate(test: SimulatedTest): Promise<SimulatedOutcome>;
-}['simulate'] = async ({
-  node,
-  options: nodeOptions,
-  strict,
-  ...overrides
-}: Omit<SimulatedTest, 'node'> & {
-  node: NodeDefinition | AnyStateMachine | URL;
-}): Promise<SimulatedOutcome> => {
+}['simulate'] = async (
+  test: WithAnyNode<SimulatedTest> | WithAnyNode<SimulatedChallenge>,
+): Promise<SimulatedOutcome> => {
+  if (isUrl(test) || toNodeDefinition(test))
+    throw new UsageError("simulate() takes one object, as in simulate({ node, challenge: '3d' }).");
+  const given: WithAnyNode<Partial<SimulatedTest & SimulatedChallenge>> = test;
+  const { node, options: nodeOptions, strict, coverage, challenge: id, ...overrides } = given;
   rejectUnknownOptions(overrides);
-  const options = completeOptions({ ...simulationDefaults, ...omitUndefined(overrides) });
-  checkOptions(options, true);
+  const challenge = id === undefined ? undefined : findChallenge(id);
+  const tests = listTestOptions(omitUndefined(overrides), challenge);
+  for (const options of tests) checkOptions(options, true);
+  const program = isUrl(node)
+    ? applyOptions(await loadNodeInTest(fileURLToPath(node.href)), nodeOptions)
+    : createProgram(node, nodeOptions);
+  if (coverage) checkCoverageSupport(program);
+  for (let index = 0; ; index++) {
+    const simulation = { options: tests[index]!, program, recordsCoverage: coverage };
+    const outcome = await simulateOne(simulation, strict, challenge);
+    if (outcome.valid !== true || index === tests.length - 1) return outcome;
+  }
+};
+
+/** Returns the options of each test to run. Only a challenge can have more than one test. */
+function listTestOptions(given: Partial<GivenOptions>, challenge?: Challenge): TestOptions[] {
+  if (!challenge) return [completeOptions({ ...simulationDefaults, ...given } as GivenOptions)];
+  if (given.workload !== undefined)
+    throw new UsageError(
+      `Challenge ${challenge.id} sets the workload. Remove the workload option.`,
+    );
+  return listChallengeOptions(challenge, given, (attempt) => simulationDefaults.seed + attempt);
+}
+
+async function simulateOne(
+  simulation: Simulation,
+  strict: boolean | undefined,
+  challenge: Challenge | undefined,
+): Promise<SimulatedOutcome> {
+  const { options } = simulation;
   const rules = selectRules(strict, options);
   const history: HistoryEvent[] = [];
   const messages: SentMessage[] = [];
@@ -116,10 +169,7 @@ export let simulate: {
   const logs: SimulatedOutcome['logs'] = [];
   const warnings = new NodeWarnings();
   const outcome = await runSimulation({
-    options,
-    program: isUrl(node)
-      ? applyOptions(await loadNodeInTest(fileURLToPath(node.href)), nodeOptions)
-      : createProgram(node, nodeOptions),
+    ...simulation,
     onLog: (name, text, level?: Level) => {
       logs.push({ node: name, text });
       warnings.log(text, level);
@@ -136,25 +186,30 @@ export let simulate: {
     ],
   });
   const schedule = resolveFaultSchedule(options);
-  const transcript = { events: () => history, messages: () => lines };
-  const { results, excerpt } =
-    outcome.results['strictly-valid?'] === true
-      ? { ...outcome, excerpt: [] }
-      : explainRun({ ...outcome, options, schedule, ...transcript }, logs.map(toNodeLog), rules);
+  const run = { ...outcome, options, schedule, events: () => history, messages: () => lines };
+  const addTargets = (checked: Results, recording?: RecordedRun) => {
+    const test = { verdict: getRunVerdict(checked, rules), results: checked, run, recording };
+    return challenge ? addChallengeFinding(challenge, test, rules) : checked;
+  };
+  const hasPassed = addTargets(outcome.results)['strictly-valid?'] === true;
+  const explained = hasPassed ? undefined : explainRun(run, logs.map(toNodeLog), rules);
+  const results = explained ? addTargets(explained.results, explained.recording) : outcome.results;
   return {
     valid: getRunVerdict(results, rules)['valid?'],
     summary: describeOutcome({ ...outcome, results }, options, {
       rules,
-      causes: [...formatWarningRows(warnings.texts), ...excerpt],
+      causes: [...formatWarningRows(warnings.texts), ...(explained?.excerpt ?? [])],
     }),
     results,
+    figures: measureFigures([results]),
+    ...(outcome.coverage && { coverage: summarizeCoverage(outcome.coverage) }),
     history,
     messages,
     logs,
     schedule,
     simulatedSeconds: outcome.simulatedSeconds,
   };
-};
+}
 
 /** A misspelled option would run an easier test. */
 function rejectUnknownOptions(options: object): void {

@@ -8,6 +8,10 @@ export interface TestDisplayOptions {
   strict?: boolean;
   /** ID of the challenge that the test belongs to. Its targets are also checked. */
   challenge?: string | undefined;
+  /** Whether to record the states and transitions that no node reached. */
+  coverage?: boolean;
+  /** Whether a passing test leaves its report to be written when someone opens it. */
+  defersReport?: boolean;
   logStderr?: boolean;
   logNetSend?: boolean;
   logNetRecv?: boolean;

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import type { Results } from '../checkers/checker.ts';
 import { readJson, writeText } from '../utils/text-file.ts';
+import { type Figures, measureFigures } from './figures.ts';
 
 /** The result of the most recent attempt at a challenge, as saved in `challenges.json`. */
-interface Attempt {
+export interface Attempt extends Partial<Figures> {
   passed: boolean;
-  /** Messages between nodes and to or from services, per operation. */
-  messagesPerOperation?: number;
   /** The fraction of operations that succeeded. */
   available?: number;
 }
@@ -23,12 +22,9 @@ export function saveAttempt(root: string, id: string, attempt: Attempt): void {
   writeText(join(root, FILE), `${JSON.stringify(attempts, null, 2)}\n`);
 }
 
-export function createAttempt(passed: boolean, { net, availability }: Results): Attempt {
-  return {
-    passed,
-    ...(net && { messagesPerOperation: net.servers['msgs-per-op'] }),
-    available: availability['ok-fraction'],
-  };
+export function createAttempt(passed: boolean, tests: readonly Results[]): Attempt {
+  const available = Math.min(...tests.map(({ availability }) => availability['ok-fraction']));
+  return { passed, ...measureFigures(tests), available };
 }
 
 /**

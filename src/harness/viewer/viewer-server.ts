@@ -8,10 +8,10 @@ import { PAGE_HEADERS } from '../../transport/http/static-page.ts';
 import { createRecordReceiver, MAX_RECORD_BYTES } from './record-receiver.ts';
 import { LiveFeed } from './live-feed.ts';
 import { replaySavedRun } from './replay-saved-run.ts';
-import { readReport } from '../report/write-report.ts';
+import { readReport, writeReport } from '../report/write-report.ts';
 import { listRuns } from '../results/list-runs.ts';
 import { INSPECTION_FILE } from '../results/run-writer.ts';
-import { isReplayableFailure, readRunFile } from '../results/saved-run.ts';
+import { isReplayableFailure, isReportPending, readRunFile } from '../results/saved-run.ts';
 import { findComparableRuns, renderRunComparison } from './comparison-page.ts';
 import { PageBuilds } from './page-builds.ts';
 import { type HeaderLink, type RunPages, addSiteHeader } from './page-header.ts';
@@ -152,12 +152,15 @@ function createViewerApp({ root, forwardUrl, example, player }: ViewerServerOpti
   app.get(
     '/:workload/:name/',
     servePage(root, ({ req }) => {
-      const report = resolveRunFile(root, req.path.slice(1, -1), 'report.html');
+      const run = req.path.slice(1, -1);
+      const pending = findPendingReportFolder(root, run);
+      if (pending) writeReport(pending);
+      const report = resolveRunFile(root, run, 'report.html');
       return report && readReport(report);
     }),
   );
   app.get('/:workload/:name', ({ req, redirect, notFound }) =>
-    resolveRunFile(root, req.path.slice(1), 'report.html') ? redirect(`${req.path}/`) : notFound(),
+    hasReport(root, req.path.slice(1)) ? redirect(`${req.path}/`) : notFound(),
   );
   app.notFound((context) => {
     const { req, text, html } = context;
@@ -248,7 +251,7 @@ function getRunLinks(root: string, run: string): RunPages | undefined {
   const file = resolveRunFile(root, run, 'run.json');
   const savedRun = file === undefined ? undefined : readRunFile(dirname(file));
   const pages: HeaderLink[] = [];
-  if (resolveRunFile(root, run, 'report.html')) pages.push(['Report', `/${run}/`]);
+  if (hasReport(root, run)) pages.push(['Report', `/${run}/`]);
   if (resolveRunFile(root, run, INSPECTION_FILE)) pages.push(['Nodes', `/nodes?run=${run}`]);
   if (savedRun && isReplayableFailure(savedRun)) {
     pages.push(['Step through it', `/play?run=${run}`, 'player-link']);
@@ -257,6 +260,14 @@ function getRunLinks(root: string, run: string): RunPages | undefined {
   }
   if (isComparable(root, run)) pages.push(['Compare', `/compare?run=${run}`]);
   return pages.length === 0 ? undefined : { title: formatRunTitle(run), pages };
+}
+
+const hasReport = (root: string, run: string) =>
+  (resolveRunFile(root, run, 'report.html') ?? findPendingReportFolder(root, run)) !== undefined;
+
+function findPendingReportFolder(root: string, run: string): string | undefined {
+  const folder = resolveRunFile(root, run, '.');
+  return folder && isReportPending(folder) ? folder : undefined;
 }
 
 function isComparable(root: string, run: string): boolean {

@@ -111,6 +111,7 @@ const onNats = (url: string): Row[] => [
 
 /** These flags choose how often a test runs and how it is shown, so a run doesn't save them. */
 const unsavedFlags = [
+  '--coverage',
   '--watch',
   '--test-count',
   '--open',

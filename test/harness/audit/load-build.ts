@@ -56,7 +56,7 @@ export async function loadBuild(root: string) {
   function assess(test: any, { workload, noHeal }: any): string[] {
     // Short runs send few messages, so they need a lower target to miss it.
     const bounds = findChallenge('3d').bounds.map((bound: any) =>
-      bound.unit ? bound : { ...bound, below: 0.5 },
+      bound.below >= 400 ? bound : { ...bound, below: 0.5 },
     );
     const challenge = workload === 'broadcast' && !noHeal ? { bounds } : {};
     const { results } = test.outcome;

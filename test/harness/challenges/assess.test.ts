@@ -100,7 +100,7 @@ describe('assessChallenge', () => {
     const [use, path] = ['use', 'path'].map((text) => () => (computed.push(text), text));
     const bounds = efficient.bounds!.map((item) => ({
       ...item,
-      explain: item.unit ? path! : use!,
+      explain: item.figure !== 'messagesPerOperation' ? path! : use!,
     }));
     const results = createResults(rate, median, max);
     const run = { schedule: [], options: { workload: 'broadcast' } } as never;

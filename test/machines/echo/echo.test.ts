@@ -19,3 +19,9 @@ it('echoes every request when nodes are paused', async () => {
   assert.equal(valid, true, summary);
   assert.ok(history.length > 100, 'expected more than 100 history events');
 });
+
+it('passes the first Gossip Glomers challenge', async () => {
+  const { valid, summary, figures } = await simulate({ node, challenge: '1' });
+  assert.equal(valid, true, summary);
+  assert.equal(figures.messagesPerOperation, 0);
+});

@@ -39,7 +39,7 @@ const getErrorSubject = (id: string) => `maelstate-explore-problems.${id}`;
  * The settings shared by all runs of an exploration. Includes the bundled source of the node and
  * workload, because workers on other hosts can't read those files.
  */
-interface ExplorationPlan extends Pick<ExploreTask, 'options' | 'args'> {
+interface ExplorationPlan extends Pick<ExploreTask, 'options' | 'args' | 'recordsCoverage'> {
   node: string;
   workload?: { source: string; code: string };
 }
