@@ -49,7 +49,7 @@ export async function writePagedBackup(
   pages: BackupPages,
 ): Promise<void> {
   const temporaryPath = getTemporaryPath(file);
-  const output = openSync(temporaryPath, 'w+');
+  const output = openSync(temporaryPath, 'w+', 0o600);
   try {
     const start = encodeLogHeader(kind).length + PAYLOAD_OFFSET;
     writeFileSync(output, Buffer.alloc(start));

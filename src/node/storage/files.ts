@@ -79,14 +79,14 @@ export function getTemporaryPath(path: string): string {
 
 /**
  * Writes a file atomically, so that a crash leaves either the old file or the complete new file.
- * The rename isn't durable until the caller syncs the directory.
+ * The rename isn't durable until the caller syncs the directory. Only the file's owner can read it.
  *
  * @param chunks The contents. Each chunk is written before the next one is generated.
  * @returns A file descriptor that is open for reading and appending.
  */
 export function writeFileAtomically(path: string, chunks: Iterable<Buffer>): number {
   const tempPath = getTemporaryPath(path);
-  const file = openSync(tempPath, CREATE_OR_TRUNCATE);
+  const file = openSync(tempPath, CREATE_OR_TRUNCATE, 0o600);
   try {
     for (const chunk of chunks) writeFileSync(file, chunk);
     fsyncSync(file);
@@ -128,15 +128,15 @@ export function syncFile(path: string): void {
 }
 
 /**
- * Creates a directory and any missing parents. Node.js's `recursive` option isn't used because it
- * loops forever on paths under `/proc`.
+ * Creates a directory and any missing parents, which only their owner can read. Node.js's `recursive`
+ * option isn't used because it loops forever on paths under `/proc`.
  */
 export function ensureDirectory(path: string): void {
   if (isDirectory(path)) return;
   const parent = dirname(path);
   if (parent !== path && !existsSync(parent)) ensureDirectory(parent);
   try {
-    mkdirSync(path);
+    mkdirSync(path, 0o700);
   } catch (error) {
     if (!isDirectory(path)) throw error; // another process may have created it concurrently
   }
