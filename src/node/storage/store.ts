@@ -59,9 +59,10 @@ export interface Store {
    * Compacts the log in the background. Only called between writes. If a store omits this method,
    * it receives the snapshot through `write`.
    *
+   * @param retry Called a while after this compaction has failed, unless a newer one has started.
    * @returns A promise that resolves when no compaction is running, even if this one failed.
    */
-  compact?(summary: StoredSnapshot): Promise<void>;
+  compact?(summary: StoredSnapshot, retry?: () => void): Promise<void>;
   /** Closes the store and releases its lock. */
   close(): void;
 }
