@@ -148,3 +148,13 @@ it('a simulated node with asService delivers a write in one hop, and repairs los
   });
   expect(valid).toBe(true);
 });
+
+it('a follower with a disk keeps an entry of its hub that follows a gap', () => {
+  const { cluster, tell, readKeys } = start(2, [], true);
+  const write = { time: 2, by: 'n0:gone', writes: [['late', '']] };
+  const news = [{ origin: 'n0:gone', upTo: 2, values: [write] }];
+  const body = { type: 'gossip', seq: 1, ack: 0, follows: true, news };
+  tell(1, { type: 'gossip', src: 'n0', dest: 'n1', body });
+  cluster.run(1000);
+  expect(readKeys(1)).toEqual(['late']);
+});
