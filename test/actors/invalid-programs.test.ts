@@ -20,12 +20,12 @@ test.each([
   expect(() => startActors({ default: order, [name]: value })).toThrow(`Invalid ${name} export`);
 });
 
-test.each([
-  [{ token: 'secret' }, 'needs port'],
-  [{ postgres: undefined }, 'postgres option is undefined'],
-])('the options %p prevent startup', async (options, text) => {
-  await expect(serve(order, options)).rejects.toThrow(text);
-});
+test.each([[{ token: 'secret' }, 'needs port']])(
+  'the options %p prevent startup',
+  async (options, text) => {
+    await expect(serve(order, options)).rejects.toThrow(text);
+  },
+);
 
 test('a machine with a version prevents startup without its module', async () => {
   const machine = createMachine({ id: 'order', version: '2' });

@@ -65,8 +65,12 @@ test('build names the packages that use their files, and run serves the source a
 test.each([
   ['build', `require('missing-driver')`, 'missing-driver'],
   ['diagram', `require('./a.node')`, 'a.node'],
-  ['run --port 0', `JSON.parse('')`, 'JSON'],
-  ['run --port 0', `new (require('worker_threads').Worker)(__dirname + '/gone.js')`, 'gone.js'],
+  ['run --in-memory --port 0', `JSON.parse('')`, 'JSON'],
+  [
+    'run --in-memory --port 0',
+    `new (require('worker_threads').Worker)(__dirname + '/gone.js')`,
+    'gone.js',
+  ],
 ])(
   '%s names a package that fails in %s, and the cause',
   async (command, code, cause) => {

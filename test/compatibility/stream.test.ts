@@ -32,7 +32,12 @@ async function load(messages: Messages) {
       if (chunk) headers.set('Maelstate-Part', chunk);
       await manager.jetstream().publish(subject, Buffer.from(bytes, 'latin1'), { headers });
     }
-    const group = await serve(streamServices, { nats: server.url, nodes: ['n0'], log() {} });
+    const group = await serve(streamServices, {
+      nats: server.url,
+      cluster: 'default',
+      nodes: ['n0'],
+      log() {},
+    });
     const data = [await group.map.entries(), await group.set.read(), await group.counter.read()];
     await group.close();
     return data;

@@ -92,7 +92,7 @@ export class Session {
     if (isSuitable && running.startsWith('npx maelstate run')) return;
     const nodes = cluster && ' --nodes n0';
     const { status, output } = await this.#startService(
-      `npx maelstate run ${file ?? 'order'}.ts${cluster}${nodes}`,
+      `npx maelstate run ${file ?? 'order'}.ts --in-memory${cluster}${nodes}`,
     );
     if (status !== 0) throw new Error(`The service for "${command}" did not start:\n${output}`);
   }

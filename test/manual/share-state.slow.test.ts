@@ -109,7 +109,7 @@ describeOnNats('the tutorial "Share state between web servers"', () => {
           const missing = shown.split('\n').filter((line) => !isPrinted(line, result.stdout));
           expect({ missing, result }).toEqual({ missing: [], result });
         }
-        expect(shell.output.stderr).not.toMatch(/No peer has confirmed|memory only/);
+        expect(shell.output.stderr).not.toMatch(/are lost|memory only/);
       } finally {
         shell.close();
         rmSync(folder, { recursive: true, force: true, maxRetries: 5 });

@@ -25,7 +25,7 @@ import { serve } from 'maelstate/service';
 import { createMachine } from 'xstate';
 const light = createMachine({ id: 'light', initial: 'red', states: { red: { on: { go: 'green' } }, green: {} } });
 const options = { nats: process.env.NATS_URL, cluster: 'light' };
-const lights = await serve(light, { ...options, nodes: ['n0'] });
+const lights = await serve(light, { ...options, nodes: ['n0'], inMemory: true });
 const client = await connect('light', options);
 const { value } = await client.send('1', { type: 'go' });
 const { status } = await lights.fetch(new Request('http://localhost/light/1'), () => false);

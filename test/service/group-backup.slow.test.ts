@@ -204,11 +204,13 @@ describeOnNats('a group in a cluster', () => {
     const server = await NatsServer.start();
     try {
       const nats = server.url;
-      await (await start({ nats, nodes: ['n0'], cluster: 'idle' })).show.start('1');
+      await (await start({ nats, nodes: ['n0'], cluster: 'idle', inMemory: true })).show.start('1');
       expect(await backUp(`--nats ${nats} --cluster idle-show`)).toContain('"booking"');
       await stopAll();
       const nodes = ['n0', 'n1', 'n2'];
-      const restored = await archiveAndRestore(nodes.map((id) => ({ id, nodes, nats })));
+      const restored = await archiveAndRestore(
+        nodes.map((id) => ({ id, nodes, nats, cluster: 'shop' })),
+      );
       expect(await countMissingSeats(restored)).toBe(0);
     } finally {
       await stopAll();

@@ -44,7 +44,7 @@ describeOnNats('a service on NATS', () => {
   afterAll(() => server.stop());
 
   test.each(Object.entries(engines))('needs a name with %s', async (cluster, define) => {
-    const options = { ...quiet, nats: server.url, nodes: ['n0'], cluster };
+    const options = { ...quiet, nats: server.url, nodes: ['n0'], cluster, inMemory: true };
     await expect(serve(define({}), options)).rejects.toThrow("use name: 'service'");
     await expect(serve({ likes: define({}) }, options)).rejects.toThrow('needs a name');
     const named = await serve(define({ name: 'service' }), options);

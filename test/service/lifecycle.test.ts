@@ -49,7 +49,7 @@ function startLifecycle(names = ['claimId', 'reclaimId'], servesWhileCutOff = fa
 
 /** Starts the lifecycle with the steps of a gossip node that has loaded its disk. */
 async function startGossip() {
-  const started = startLifecycle(['catchUp', 'loadStream', 'handOverLog', 'storeLog'], true);
+  const started = startLifecycle(['catchUp', 'handOverLog'], true);
   await started.finish('connect');
   expect(await started.send('node.started')).toBe('serving');
   return started;
@@ -101,27 +101,19 @@ test('an outage or a stop aborts the step that a starting node is in', async () 
   expect(connecting.pending.get('connect')!.signal.aborted).toBe(true);
 });
 
-test('a gossip node is ready with the data of a peer or of the stream, even during an outage', async () => {
-  const withPeer = await startGossip();
-  expect(await withPeer.finish('catchUp', true)).toBe('serving, ready');
-  expect(withPeer.pending.has('loadStream')).toBe(false);
-  expect(await withPeer.send('connection.lost')).toBe('cutOff, ready');
-
-  const { finish } = await startGossip();
-  expect(await finish('catchUp', false)).toBe('serving');
-  expect(await finish('loadStream', true)).toBe('serving');
-  expect(await finish('catchUp', false)).toBe('serving');
-  expect(await finish('loadStream', false)).toBe('serving, ready');
+test('a gossip node is ready once it has its data, even during an outage', async () => {
+  const { finish, send } = await startGossip();
+  expect(await finish('catchUp')).toBe('serving, ready');
+  expect(await send('connection.lost')).toBe('cutOff, ready');
 });
 
 test('a gossip node that stops early stays behind, and hands its log over after its requests', async () => {
   const { life, pending, finish, send } = await startGossip();
   await send('stop');
-  expect(await finish('catchUp', true)).toBe('leaving');
+  expect(await finish('catchUp')).toBe('leaving');
   expect(pending.has('handOverLog')).toBe(false);
   await send('requests.finished');
-  expect(await finish('handOverLog')).toBe('leaving');
-  expect(await finish('storeLog')).toBe('ending');
+  expect(await finish('handOverLog')).toBe('ending');
   expect(life.getSnapshot().context.isBehind).toBe(true);
 });
 

@@ -237,7 +237,8 @@ describeOnNats('three applications that serve the same machine', () => {
   test('see the same actors and keep working when one application stops', async () => {
     const server = await NatsServer.start();
     const nodes = ['n0', 'n1', 'n2'];
-    const start = (id: string) => serve(cart, { nats: server.url, nodes, id, ...quiet });
+    const start = (id: string) =>
+      serve(cart, { nats: server.url, nodes, id, inMemory: true, ...quiet });
     const [first, second, third] = await Promise.all([start('n0'), start('n1'), start('n2')]);
     await first.send('42', { type: 'add', item: 'tea' });
     expect((await second.get('42')).context.items).toEqual(['tea']);

@@ -20,7 +20,13 @@ const tags = defineService({
 describeOnNats('a reply that contains a Set', () => {
   test('fails its request on every transport, and the service keeps running', async () => {
     const [server, port] = [await NatsServer.start(), await findFreePort()];
-    const served = await serve(tags, { nats: server.url, nodes: ['n0'], port, log() {} });
+    const served = await serve(tags, {
+      nats: server.url,
+      nodes: ['n0'],
+      inMemory: true,
+      port,
+      log() {},
+    });
     const remotes = [
       await connect(tags, { nats: server.url, totalTimeoutMs: 2000 }),
       await connect(tags, { address: `http://127.0.0.1:${port}`, totalTimeoutMs: 2000 }),

@@ -25,7 +25,8 @@ export const gossipKind: ServiceKind<GossipDefinition, GossipOptions, GossipServ
     // An application that only watches or rarely calls the service wouldn't notice its failure.
     void service.ended.then((failure) => failure !== undefined && options.log(failure, 'error'));
     const progress = await service.waitForData();
-    if (service.isShuttingDown()) throw new Error(await service.ended);
+    if (service.isShuttingDown())
+      throw new Error((await service.ended) ?? 'The service was stopped before it had its data');
     const closing = new AbortController();
     // An option is a string if it comes from an environment variable.
     const totalTimeoutMs = Number(options.totalTimeoutMs ?? DEFAULT_TOTAL_TIMEOUT_MS);

@@ -16,7 +16,7 @@ export type LifecycleEvent =
   | { type: 'requests.finished' };
 
 /** A step's signal aborts if the lifecycle leaves its state first. If it throws, the node fails. */
-type Step<Result = void> = (signal: AbortSignal) => Promise<Result>;
+type Step = (signal: AbortSignal) => Promise<void>;
 
 /** The steps that depend on where a service is stored, in order. A missing step has nothing to do. */
 export interface LifecycleSteps {
@@ -32,16 +32,12 @@ export interface LifecycleSteps {
   claimId?: Step;
   /** Starts the node, which then sends `node.started`. */
   start(): void;
-  /** Returns whether the node has got the data of a peer that was itself ready. */
-  catchUp?: Step<boolean>;
-  /** Loads the data in JetStream. Returns `true` if a ready peer appears while that fails. */
-  loadStream?: Step<boolean>;
+  /** Resolves when the node has its cluster's data, from its disk, a peer, or JetStream. */
+  catchUp?: Step;
   /** Runs after an outage, in which another process may have claimed the node's ID. */
   reclaimId?: Step;
-  /** Waits for the peers to have the writes that only this node has. */
+  /** Waits until the writes that only this node has are safe elsewhere, and throws if they aren't. */
   handOverLog?: Step;
-  /** Waits for JetStream and the disk. */
-  storeLog?: Step;
 }
 
 interface LifecycleContext {
@@ -64,14 +60,9 @@ export const STATE_NAMES = [
   'serving',
 ] as const;
 
-const step = <Result>(
-  run: (steps: LifecycleSteps, signal: AbortSignal) => Promise<Result> | void,
-) => fromPromise<Result | void, LifecycleSteps>(async ({ input, signal }) => run(input, signal));
+const step = (run: (steps: LifecycleSteps, signal: AbortSignal) => Promise<void> | void) =>
+  fromPromise<void, LifecycleSteps>(async ({ input, signal }) => run(input, signal));
 const input = ({ context }: { context: LifecycleContext }) => context.steps;
-
-/** The parameter of a guard that tests a step's result. */
-const params = ({ event }: { event: { output: boolean | void } }) => event.output === true;
-const isTrue = (_: unknown, result: boolean) => result;
 
 const recordFailure = {
   type: 'recordFailure',
@@ -107,10 +98,8 @@ export const lifecycleMachine = setup({
     // XState warns if an action creates another machine.
     startNode: fromCallback<LifecycleEvent, LifecycleSteps>(({ input: steps }) => steps.start()),
     catchUp: step((steps, signal) => steps.catchUp?.(signal)),
-    loadStream: step((steps, signal) => steps.loadStream?.(signal)),
     reclaimId: step((steps, signal) => steps.reclaimId?.(signal)),
     handOverLog: step((steps, signal) => steps.handOverLog?.(signal)),
-    storeLog: step((steps, signal) => steps.storeLog?.(signal)),
     /**
      * Stops the node and closes its connections, after responding to requests that are waiting for
      * a disk write.
@@ -125,8 +114,6 @@ export const lifecycleMachine = setup({
   },
   guards: {
     isConnected: stateIn('#connected'),
-    hasDataOfReadyPeer: isTrue,
-    hasFoundReadyPeer: isTrue,
     isHealthy: () => true,
     servesWhileCutOff: ({ context }) => context.steps.servesWhileCutOff === true,
     canServe: and(['isHealthy', or(['isConnected', 'servesWhileCutOff'])]),
@@ -169,28 +156,7 @@ export const lifecycleMachine = setup({
               states: {
                 catchingUp: {
                   tags: 'behind',
-                  invoke: {
-                    src: 'catchUp',
-                    input,
-                    // A node that has the data of a ready peer starts even while JetStream is down.
-                    onDone: [
-                      { guard: { type: 'hasDataOfReadyPeer', params }, target: 'upToDate' },
-                      'loadingStream',
-                    ],
-                    onError,
-                  },
-                },
-                loadingStream: {
-                  tags: 'behind',
-                  invoke: {
-                    src: 'loadStream',
-                    input,
-                    onDone: [
-                      { guard: { type: 'hasFoundReadyPeer', params }, target: 'catchingUp' },
-                      'upToDate',
-                    ],
-                    onError,
-                  },
+                  invoke: { src: 'catchUp', input, onDone: 'upToDate', onError },
                 },
                 upToDate: {
                   entry: 'markUpToDate',
@@ -212,8 +178,7 @@ export const lifecycleMachine = setup({
               states: {
                 // An earlier handover would miss writes, and delay the other services of the process.
                 finishingRequests: { on: { 'requests.finished': 'handingOver' } },
-                handingOver: { invoke: { src: 'handOverLog', input, onDone: 'storing', onError } },
-                storing: { invoke: { src: 'storeLog', input, onDone: '#ending', onError } },
+                handingOver: { invoke: { src: 'handOverLog', input, onDone: '#ending', onError } },
               },
             },
           },

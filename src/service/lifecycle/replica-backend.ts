@@ -1,12 +1,12 @@
 import { RpcError } from '../../node/api/rpc-error.ts';
 import { getNodeDirectory } from '../../node/storage/files.ts';
 import { waitUntilUnlocked } from '../../node/storage/lock.ts';
+import { errorBody } from '../../node/wire/error-codes.ts';
 import type { Body, EndpointId, Message } from '../../node/wire/message.ts';
 import { NatsSession } from '../../transport/nats/nats-session.ts';
 import { NatsTransport } from '../../transport/nats/nats-transport.ts';
 import { NodeLock } from '../../transport/nats/node-lock.ts';
-import { subscribeNode } from '../../transport/nats/subscribe-node.ts';
-import { hasStarted } from '../backup/backup.ts';
+import { joinQueueGroup, subscribeNode } from '../../transport/nats/subscribe-node.ts';
 import type { ServiceDefinition } from '../common/service-definition.ts';
 import { logClusterEvents } from '../nats/log-cluster-events.ts';
 import { type NodeReport, serveNodeReports } from '../nats/node-report.ts';
@@ -34,10 +34,14 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   protected wire: NatsTransport | undefined;
   /** Set from `start` on. */
   protected node: InProcessNode | undefined;
+  /** Why every other node of a gossip cluster rejects this node's messages, while that lasts. */
+  protected refusal: string | undefined;
   /** Unset without NATS, and for a generated ID. */
   #lock: NodeLock | undefined;
   /** Types of one-way messages, which get no reply even if they have a `msg_id`. */
   readonly #oneWayTypes: Set<string>;
+
+  readonly #receive = (message: unknown) => this.context.hasStopped() || this.deliver(message);
 
   constructor(setup: ReplicaSetup<Definition, Options>, context: ServiceContext) {
     const { program, options } = (this.setup = setup);
@@ -53,7 +57,7 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   }
 
   start(overrides?: Partial<InProcessNodeOptions>): void {
-    const { id, send, report, hasStopped, isShuttingDown, processMetrics } = this.context;
+    const { id, send, report, isShuttingDown, processMetrics } = this.context;
     const { program, extensions, options } = this.setup;
     const { createStore } = extensions;
     const { wire } = this;
@@ -73,18 +77,16 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
     });
     if (!wire) return;
     serveNodeReports(wire, report);
-    subscribeNode(wire, id, (message) => hasStopped() || this.deliver(message));
+    subscribeNode(wire, id, this.#receive);
   }
 
-  announce(address: string | undefined, warnsAboutMemory = !this.hasDisk): void {
+  announce(address: string | undefined): void {
     const { program, options } = this.setup;
     const { id, report, hasStopped } = this.context;
-    if (program.stores && warnsAboutMemory) {
-      const advice = Object.hasOwn(options, 'postgres')
-        ? 'The postgres option is undefined. If it comes from an environment variable, set that variable.'
-        : 'To persist it, set --data-dir (or dataDir in serve()).';
-      const risk = this.wire ? 'if all processes stop' : 'when the process exits';
-      options.log(`Data is stored in memory only and will be lost ${risk}. ${advice}`, 'warning');
+    if (program.stores && !this.hasDisk && !this.wire && !options.inMemory) {
+      const text =
+        'Data is stored in memory only and will be lost when the process exits. To persist it, set dataDir.';
+      options.log(text, 'warning');
     }
     const formatReadyMessage = ({ ready, service, actors }: NodeReport) => {
       if (address === undefined && !ready) return undefined;
@@ -94,16 +96,19 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
       return `${actors ?? program.name}: ${name} ${readiness}`;
     };
     const getReport = () => (hasStopped() ? undefined : report());
-    void logClusterEvents(this.wire, getReport, options.log, formatReadyMessage);
+    const setRefusal = (text: string | undefined) => void (this.refusal = text);
+    void logClusterEvents(this.wire, getReport, options.log, formatReadyMessage, setRefusal);
   }
 
   /** @param call Set for a call of the application, which has no timeout and is never dropped. */
   deliver(message: unknown, onReply?: (reply: Body) => void, call?: LocalCall): void {
     const { node, context } = this;
-    if (!node) throw new RpcError('temporarily-unavailable', 'This node is still starting');
     if (context.hasStopped()) throw createStoppedError();
     const { src: dest, body } = (message ?? {}) as Partial<Message>;
-    if (body?.msg_id !== undefined && !this.#oneWayTypes.has(body.type)) {
+    const isRequest = body?.msg_id !== undefined && !this.#oneWayTypes.has(body.type);
+    const problem = node ? isRequest && this.getUnavailability?.() : 'This node is still starting';
+    if (!node || problem) return this.#reject(message as Message, problem as string, onReply);
+    if (isRequest) {
       const { type } = body; // Capture only the type, so that the body can be garbage collected.
       node.expectReply(message as Message, (reply, since) => {
         context.requestMetrics.recordResponse(type, reply, since, call?.count);
@@ -134,6 +139,14 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   /** Returns a promise if the next reply has to wait for it. */
   protected holdReply?(): Promise<void> | undefined;
 
+  /** Returns why the node must not answer requests now, if so. */
+  protected getUnavailability?(): string | undefined;
+
+  /** Makes the node take requests for any node of its cluster. Returns the function that ends that. */
+  protected joinQueueGroup(): (() => void) | undefined {
+    return this.wire && joinQueueGroup(this.wire, this.context.id, this.#receive);
+  }
+
   protected onNodeStopped?(): void;
 
   protected async onNodeStarted(): Promise<void> {
@@ -141,12 +154,9 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
     this.context.send({ type: 'node.started' });
   }
 
-  /** Waits until the data directory is free. Returns whether the node is new to its cluster. */
-  protected async checkDisk(): Promise<boolean> {
-    const { dataDir } = this.setup.program;
-    const { id: directoryName, nodes } = this.setup.options;
-    if (dataDir) await waitUntilUnlocked(getNodeDirectory(dataDir, directoryName));
-    return nodes === 'auto' || !(dataDir && hasStarted(dataDir, directoryName));
+  protected async waitForDataDirectory(): Promise<void> {
+    const { program, options } = this.setup;
+    if (program.dataDir) await waitUntilUnlocked(getNodeDirectory(program.dataDir, options.id));
   }
 
   protected get hasDisk(): boolean {
@@ -169,5 +179,13 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
     if (nodes === 'auto') return;
     this.#lock = new NodeLock(wire, id, log);
     this.#lock.onReplaced = (failure) => send({ type: 'node.stopped', failure });
+  }
+
+  #reject(request: Message | undefined, problem: string, onReply: unknown): void {
+    if (onReply) throw new RpcError('temporarily-unavailable', problem);
+    const in_reply_to = request?.body?.msg_id;
+    if (in_reply_to === undefined || typeof request?.src !== 'string') return;
+    const body = { ...errorBody('temporarily-unavailable', problem), in_reply_to };
+    this.wire?.send({ src: this.context.id, dest: request.src, body });
   }
 }

@@ -60,6 +60,8 @@ export interface ServiceContext {
   isBehind(): boolean;
   /** Resolves when the node has that data or stops, or after `timeoutMs`. */
   waitWhileBehind(timeoutMs: number): Promise<void>;
+  /** Aborts if the caller of `close()` no longer wants to wait. */
+  giveUp: AbortSignal;
   report(): NodeReport;
   requestMetrics: RequestMetrics;
   processMetrics: ProcessMetrics;
@@ -116,6 +118,7 @@ export async function runLifecycle(
     await waitFor(lifecycle, isOver, { signal: timeout.signal }).catch(() => {});
     realClock.clearTimeout(timer);
   }
+  const giveUp = new AbortController();
   const backend = createBackend({
     id,
     send,
@@ -124,6 +127,7 @@ export async function runLifecycle(
     isShuttingDown,
     isBehind: () => lifecycle.getSnapshot().context.isBehind,
     waitWhileBehind,
+    giveUp: giveUp.signal,
     report,
     requestMetrics,
     processMetrics,
@@ -179,15 +183,21 @@ export async function runLifecycle(
   });
   started.catch(() => {}); // `ended` also reports the failure.
   lifecycle.start();
+  let mayLoseWrites = false;
   const shutdown: ShutdownSteps = {
     begin: () => isShuttingDown() || send({ type: 'stop' }),
     handOver: async () => backend.handOver?.(),
     finishRequests: async () => server?.leave(),
     release: async () => backend.release?.(),
-    end() {
+    async end() {
+      // Only `ended` reports a failure that preceded the stop.
+      mayLoseWrites ||=
+        backend.handOverLog !== undefined && lifecycle.getSnapshot().hasTag('leaving');
       if (!hasStopped()) send({ type: 'requests.finished' });
-      return ended;
+      const failure = await ended;
+      return mayLoseWrites ? failure : undefined;
     },
+    giveUp: () => giveUp.abort(),
   };
   return { nodeAccess, started, ended, shutdown, isShuttingDown };
 }

@@ -8,6 +8,12 @@ import type { RunningService } from './run-lifecycle.ts';
 import type { ServiceStartOptions } from './start-options.ts';
 import type { ServeGroup } from './serve-group.ts';
 
+/** The `cluster` option of a group, and the clusters of its services. */
+export interface GroupClusters {
+  name: string;
+  members: string[];
+}
+
 /** A service that is about to start. */
 export interface ServiceSetup<Definition = ServiceDefinition, Options = object> {
   definition: Definition;
@@ -18,9 +24,13 @@ export interface ServiceSetup<Definition = ServiceDefinition, Options = object> 
       log: Log;
       /** The services whose backups must be consistent with this service's backup. */
       related?: string[] | undefined;
+      /** Set for a service of `serve({ a, b })`. */
+      groupClusters?: GroupClusters | undefined;
     };
   /** Returns an option's name as the user wrote it, such as `--data-dir` for `dataDir`. */
   formatOption(option: string): string;
+  /** Set in tests, which can keep their data in memory without `inMemory`. */
+  allowsMemory?: boolean;
   createApp: CreateApp;
   group: ServeGroup;
 }

@@ -19,8 +19,10 @@ export interface ShutdownSteps extends BackendShutdown {
   finishRequests(): Promise<unknown>;
   /** Ends the `watch` and `waitFor` calls of the in-process client. */
   endWatchers?(): Promise<void>;
-  /** Stops the node and closes its connections. */
-  end(): Promise<unknown>;
+  /** Stops the node and closes its connections. Resolves to an error message if that may have lost writes. */
+  end(): Promise<string | undefined>;
+  /** Keeps `end` from waiting for writes that aren't confirmed. */
+  giveUp(): void;
 }
 
 /**
@@ -28,13 +30,14 @@ export interface ShutdownSteps extends BackendShutdown {
  * because the promises of one machine can call the client of another.
  *
  * @param server The HTTP server that the services share, if any.
+ * @returns An error message if the stop may have lost writes.
  */
 export async function shutDown(
   services: readonly ShutdownSteps[],
   server?: DrainableServer,
-): Promise<void> {
+): Promise<string | undefined> {
   // A step that fails must not keep the process alive. The next owner recovers as it does after a crash.
-  const forAll = (step: (service: ShutdownSteps) => unknown) =>
+  const forAll = <T>(step: (service: ShutdownSteps) => T) =>
     Promise.allSettled(services.map(async (service) => step(service)));
 
   // 1. No `await` may precede this step, because the signal can also stop the child process of a promise.
@@ -48,5 +51,38 @@ export async function shutDown(
   // 5. No actor is running, so no actor can react when its client closes.
   await forAll((service) => service.endWatchers?.());
   // 6. A Raft leader transfers its leadership, a gossip node hands over its log, and all connections close.
-  await forAll((service) => service.end());
+  const results = await forAll((service) => service.end());
+  const losses = results.flatMap((result) => (result.status === 'fulfilled' && result.value) || []);
+  return losses.length > 0 ? losses.join('\n') : undefined;
+}
+
+/** The options of a served service's `close()`. */
+export interface CloseOptions {
+  /** If it aborts, a gossip service no longer waits for its writes to be confirmed. */
+  signal?: AbortSignal | undefined;
+}
+
+/** Returns the signal in the argument of `close`, which can be anything, because `close` is often used as a listener. */
+export function getCloseSignal(argument: unknown): AbortSignal | undefined {
+  const { signal } = Object(argument) as CloseOptions;
+  return typeof signal?.addEventListener === 'function' ? signal : undefined;
+}
+
+/** Creates a `close` method, which calls `stop` once, and rejects with its error message. */
+export function createClose(
+  services: readonly ShutdownSteps[],
+  stop: () => Promise<string | undefined>,
+): (options?: CloseOptions) => Promise<void> {
+  let closed: Promise<void> | undefined;
+  const giveUp = () => {
+    for (const service of services) service.giveUp();
+  };
+  return (options) => {
+    closed ??= stop().then((loss) => (loss === undefined ? loss : Promise.reject(new Error(loss))));
+    const signal = getCloseSignal(options);
+    if (!signal) return closed;
+    if (signal.aborted) giveUp();
+    signal.addEventListener('abort', giveUp);
+    return closed.finally(() => signal.removeEventListener('abort', giveUp));
+  };
 }

@@ -17,15 +17,20 @@ export interface ServiceStartOptions<
   nodes?: Nodes;
   /** URL of the NATS server through which the nodes communicate, such as `nats://HOST:4222`. */
   nats?: string;
-  /** Name of the cluster on NATS. Defaults to `default`. */
+  /** Name of the cluster on NATS. Defaults to `default`, but a group of services needs one. */
   cluster?: string;
+  /**
+   * Keeps the data only in memory, so that it ends with the last process. It excludes a data directory
+   * and PostgreSQL, and turns JetStream off.
+   */
+  inMemory?: boolean;
   /** Path of a backup from which to restore a new cluster. */
   restore?: string;
 }
 
 /** The options of a gossip service. */
 export interface GossipOptions {
-  /** Whether a gossip service keeps its data in JetStream, if NATS has it. Defaults to `true`. */
+  /** Whether a gossip service on NATS keeps its data in JetStream. Defaults to `true`. */
   jetstream?: boolean;
   /**
    * For a gossip service, the target maximum time for a change to reach every node, in

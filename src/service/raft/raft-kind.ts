@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ServiceNode } from '../../replication/raft/define-service.ts';
-import type { Backup } from '../backup/backup.ts';
+import { type Backup, hasStarted } from '../backup/backup.ts';
 import { createTypedClient } from '../client/create-client.ts';
 import type { ActorsDefinition, BareDefinition } from '../common/service-definition.ts';
 import { createServiceApp } from '../http/service-app.ts';
@@ -54,7 +54,8 @@ class RaftBackend extends ReplicaBackend<Definition> implements ServiceBackend {
   async findPeers(signal: AbortSignal): Promise<void> {
     const { wire, nodeIds, context } = this;
     const { program, options } = this.setup;
-    if (!(await this.checkDisk()) || !wire) return;
+    await this.waitForDataDirectory();
+    if (!wire || (program.dataDir && hasStarted(program.dataDir, options.id))) return;
     const reports = await waitForReports(wire, context.id, nodeIds, options.log, signal);
     signal.throwIfAborted();
     this.nodeIds = checkInitialMembers(wire, program.name, context.id, nodeIds, reports);
@@ -62,6 +63,7 @@ class RaftBackend extends ReplicaBackend<Definition> implements ServiceBackend {
 
   override start(): void {
     super.start();
+    this.joinQueueGroup();
     const { log } = this.setup.options;
     if (this.wire) serveBackups(this.wire, this.context.id, () => this.backup(), log);
   }

@@ -3,7 +3,7 @@ import type { NatsTransport } from './nats-transport.ts';
 import { TEST_MODE_VARIABLE, withSimulatedPartitions } from './simulated-partitions.ts';
 
 /** The NATS queue group in which a cluster's nodes share requests. */
-const QUEUE_GROUP = 'nodes';
+export const QUEUE_GROUP = 'nodes';
 
 /**
  * Returns the subject for requests to any node in a cluster. NATS delivers each one to a single
@@ -13,7 +13,7 @@ export function getAnyNodeSubject(cluster: string): string {
   return `maelstate.${cluster}`;
 }
 
-/** Subscribes a node to its own subject and to the cluster's shared queue, whose requests get its ID as `dest`. */
+/** Subscribes a node to its own subject. */
 export function subscribeNode(
   wire: NatsTransport,
   nodeId: EndpointId,
@@ -24,7 +24,15 @@ export function subscribeNode(
     ? withSimulatedPartitions(wire, nodeId, onMessage)
     : onMessage;
   wire.listen(wire.getSubject(nodeId), onDirectMessage);
-  wire.listen(
+}
+
+/** Subscribes a node to its cluster's queue, whose requests get its ID as `dest`. Returns the function that unsubscribes. */
+export function joinQueueGroup(
+  wire: NatsTransport,
+  nodeId: EndpointId,
+  onMessage: (message: unknown) => void,
+): () => void {
+  return wire.listen(
     getAnyNodeSubject(wire.cluster),
     (message) => onMessage({ ...(message as Message), dest: nodeId }),
     QUEUE_GROUP,

@@ -134,7 +134,13 @@ describeOnNats('delivery over NATS', () => {
       () => rmSync(directory, { recursive: true }),
       () => server.stop(),
     );
-    const receivers = await serve(notes, { nats: server.url, nodes: ['n0'], cluster: 'c', log });
+    const receivers = await serve(notes, {
+      nats: server.url,
+      nodes: ['n0'],
+      cluster: 'c',
+      inMemory: true,
+      log,
+    });
     cleanups.push(() => receivers.close());
     const { senders, relay } = await startSenders(`${server.url},${server.url}/c`);
     await relay('s1', 'x'.repeat(100_000));

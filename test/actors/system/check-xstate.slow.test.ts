@@ -66,7 +66,14 @@ test('the installed XState passes the check', () => {
 });
 
 test('maelstate run exits if XState relays events in another way', () => {
-  const command = [join(modules, 'maelstate/bin/maelstate'), 'run', 'order.mjs', '--port', '0'];
+  const command = [
+    join(modules, 'maelstate/bin/maelstate'),
+    'run',
+    'order.mjs',
+    '--in-memory',
+    '--port',
+    '0',
+  ];
   expect(runWithPatch('_relay', '_forward', ...command)).toMatchObject({
     status: expect.any(Number),
     stderr: expect.stringContaining(MESSAGE),

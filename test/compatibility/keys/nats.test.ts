@@ -36,7 +36,13 @@ describeOnNats('an actor cluster on NATS', () => {
     });
     await observer.flush();
     const nodes = ['n0', 'n1'];
-    const options = { nats: server.url, nodes, electionTimeout: 2000 };
+    const options = {
+      nats: server.url,
+      nodes,
+      cluster: 'default',
+      inMemory: true,
+      electionTimeout: 2000,
+    };
     const services = await Promise.all(
       nodes.map((id) => serveOrders(serve, '1', { ...options, id })),
     );
@@ -70,20 +76,23 @@ describeOnNats('a gossip cluster with open membership', () => {
     // A peer that only sends reports keeps the node behind.
     const gossip = { members: ['peer'], isOpen: true };
     const peer = { node: 'peer', kind: 'flags', state: 'serving', gossip };
-    observer.subscribe('maelstate.default.all.report', {
+    const reports = observer.subscribe('maelstate.default.all.report', {
       callback: (_, message) => void message.respond(JSON.stringify(peer)),
     });
     await observer.flush();
     const port = await findFreePort();
-    const serving = serve(flags, { nats: server.url, nodes: 'auto', port, log() {} });
+    const token = 'a'.repeat(16);
+    const headers = { authorization: `Bearer ${token}` };
+    const serving = serve(flags, { nats: server.url, nodes: 'auto', port, token, log() {} });
     try {
       for await (const message of announcements) keys.record('announcement', message.json());
-      const get = (path: string) => fetch(`http://127.0.0.1:${port}/${path}`);
+      const get = (path: string) => fetch(`http://127.0.0.1:${port}/${path}`, { headers });
       const readGossip = async () => ((await (await get('status')).json()) as any).gossip;
       keys.record('gossip', await waitUntil(readGossip));
       const metrics = await (await get('metrics')).text();
       if (/^maelstate_members 2$/m.test(metrics)) keys.add('metric=maelstate_members');
     } finally {
+      reports.unsubscribe();
       observer.publish(subject, JSON.stringify({ node: 'peer', kind: 'flags', hasLeft: true }));
       await (await serving).close();
       await observer.close();

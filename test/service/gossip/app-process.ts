@@ -6,6 +6,9 @@ import { findFreePort } from '../../support/free-port.ts';
 import { CURRENT_RELEASE } from '../../support/releases.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
+const TOKEN = 'a'.repeat(16);
+const headers = { authorization: `Bearer ${TOKEN}` };
+
 export interface AppOptions {
   /** The prefix of the keys that the process writes. */
   name: string;
@@ -44,7 +47,7 @@ export class AppProcess {
     this.#address = `http://127.0.0.1:${port}`;
     const args = [
       join(import.meta.dirname, 'app.mjs'),
-      JSON.stringify({ release: CURRENT_RELEASE, ...options, port }),
+      JSON.stringify({ release: CURRENT_RELEASE, ...options, port, token: TOKEN }),
     ];
     this.#child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child.stderr!.on('data', (chunk) => (this.stderr += chunk));
@@ -69,7 +72,7 @@ export class AppProcess {
   }
 
   async getStatus(): Promise<any> {
-    return (await fetch(`${this.#address}/status`)).json();
+    return (await fetch(`${this.#address}/status`, { headers })).json();
   }
 
   async readKeys(): Promise<Set<string>> {
@@ -77,7 +80,7 @@ export class AppProcess {
   }
 
   async post(type: string, body = {}): Promise<any> {
-    const init = { method: 'POST', body: JSON.stringify(body) };
+    const init = { method: 'POST', headers, body: JSON.stringify(body) };
     const response = await fetch(`${this.#address}/${type}`, init);
     if (!response.ok) throw new Error(`${type}: ${await response.text()}\n${this.stderr}`);
     return response.json();
@@ -89,7 +92,6 @@ export class AppProcess {
       await Promise.all(LARGE_KEYS.map((key) => this.post('put', { key, length: 100_000 })));
   }
 
-  /** Waits until the node serves requests, which can be before it has caught up. */
   waitUntilListening(): Promise<void> {
     return this.#waitUntil('listens', () => this.stderr.includes('is listening on'));
   }

@@ -29,7 +29,6 @@ export interface Scenario {
 }
 
 const IDS = ['n0', 'n1', 'n2', 'n3'];
-const HANDOVER_LIMIT_MS = 3000;
 
 export class Churn {
   /** The violations that the oracle has found. */
@@ -78,7 +77,7 @@ export class Churn {
       await this.#take(step);
       await delay(step.waitMs);
     }
-    for (const app of this.#paused.keys()) this.#resume(app);
+    this.#resumeAll();
     if (!this.#isNatsUp) await this.#toggleNats();
     await this.#converge();
   }
@@ -119,6 +118,7 @@ export class Churn {
     this.#all.push(app);
     this.events.push(`join ${name} as ${id}`);
     if (!this.#isNatsUp) return void this.#waiting.push(app);
+    if (!hasSource) this.#resumeAll(); // It would wait for a paused process.
     await app.waitUntilListening();
     this.#running.push(app);
     if (!waitsForReady || !hasSource) return;
@@ -134,15 +134,19 @@ export class Churn {
     const remaining = this.#listActive().filter((app) => !apps.includes(app));
     let canHandOver = await this.#isAnyConnected(remaining);
     for (const app of apps) canHandOver &&= await this.#isAnyConnected([app]);
-    const startedAt = performance.now();
-    const codes = await Promise.all(apps.map((app) => app.stop('SIGTERM')));
-    const hasTimedOut = performance.now() - startedAt >= HANDOVER_LIMIT_MS;
+    const stopping = Promise.all(apps.map((app) => app.stop('SIGTERM')));
+    // The stop would otherwise wait for half a minute.
+    if (!canHandOver) this.#resumeAll();
+    if (!this.#isNatsUp) await this.#toggleNats();
+    const codes = await stopping;
     const names = apps.map(({ options }) => options.name).join(' and ');
     if (codes.some((code) => code !== 0)) this.problems.push(`${names} exited with ${codes}`);
-    const hasWarned = apps.some(({ stderr }) => stderr.includes('No peer has confirmed'));
-    // Processes that stop together can confirm each other, so they don't have to warn.
-    const mayLose = (hasWarned || apps.length > 1) && (!canHandOver || hasTimedOut);
-    await this.#recordEnd(apps, `${mayLose ? 'unconfirmed stop' : 'stop'} ${names}`, mayLose);
+    // The data ends with the last process that is connected.
+    await this.#recordEnd(
+      apps,
+      `${canHandOver ? 'stop' : 'unconfirmed stop'} ${names}`,
+      !canHandOver,
+    );
   }
 
   async #kill(app: AppProcess): Promise<void> {
@@ -174,11 +178,16 @@ export class Churn {
     this.events.push(`resume ${app.options.name}`);
   }
 
+  #resumeAll(): void {
+    for (const app of this.#paused.keys()) this.#resume(app);
+  }
+
   async #toggleNats(): Promise<void> {
     this.#isNatsUp = !this.#isNatsUp;
     this.events.push(this.#isNatsUp ? 'NATS returns' : 'outage');
     if (this.#isNatsUp) {
       await this.#server.restart();
+      if (this.#waiting.length > 0 && this.#listActive().length === 0) this.#resumeAll();
       for (const app of this.#waiting) await app.waitUntilListening();
       this.#running.push(...this.#waiting.splice(0));
     } else {

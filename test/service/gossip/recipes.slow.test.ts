@@ -60,7 +60,7 @@ describeOnNats("the manual's recipes for gossip services", () => {
     ]);
     await second.close();
     expect(await (await start()).hits.read()).toEqual({ value: 2 });
-    expect(logs.filter((text) => /NATS|JetStream stream \S+:|No peer/.test(text))).toEqual([]);
+    expect(logs.filter((text) => /NATS|JetStream stream \S+:|are lost/.test(text))).toEqual([]);
   });
 
   const runCli = (...args: string[]) =>

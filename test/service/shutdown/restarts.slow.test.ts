@@ -140,7 +140,13 @@ describeOnNats('in a Raft cluster', () => {
 
   test('a leader hands over its actors before it waits for its clients', async () => {
     const nodes = ['n0', 'n1', 'n2'];
-    const options = { nats: server.url, cluster: 'handover', nodes, electionTimeout: 1000 };
+    const options = {
+      nats: server.url,
+      cluster: 'handover',
+      nodes,
+      inMemory: true,
+      electionTimeout: 1000,
+    };
     const startedOn: string[] = [];
     const services = await Promise.all(
       nodes.map((id) => {
@@ -163,7 +169,13 @@ describeOnNats('in a Raft cluster', () => {
 
   test('a follower omits the accepted events from undelivered and drop', async () => {
     const nodes = ['n0', 'n1', 'n2'];
-    const options = { nats: server.url, nodes, electionTimeout: 1000 };
+    const options = {
+      nats: server.url,
+      cluster: 'omits',
+      nodes,
+      inMemory: true,
+      electionTimeout: 1000,
+    };
     const groups = await Promise.all(
       nodes.map((id) => open({ sender, notes }, { ...options, id })),
     );

@@ -11,6 +11,7 @@ await serve(
     port: Number(PORT),
     dataDir: DATA_DIR,
     nats: NATS,
+    cluster: 'default',
     nodes: ['n0', 'n1', 'n2'],
     id: ID,
     electionTimeout: 1000,

@@ -137,7 +137,7 @@ export function createPageScenarios(cli: ReturnType<typeof createCliRunner>): Pa
   /** Starts a service with both running and failed orders, and returns its address. */
   const startService = () =>
     once('service', async () => {
-      const { child } = cli.start(['run', 'shop.ts', '--port', '0']);
+      const { child } = cli.start(['run', 'shop.ts', '--in-memory', '--port', '0']);
       let address: string | undefined;
       while (address === undefined) {
         const [chunk] = await onceOf(child.stderr as NodeJS.ReadableStream, 'data');

@@ -21,7 +21,7 @@ export default createMachine({
 /** Starts the order service and returns its address. */
 function startService(): Promise<string> {
   writeFileSync(join(cli.folder, 'order.ts'), orderSource);
-  const { child, end } = cli.start(['run', 'order.ts', '--port', '0']);
+  const { child, end } = cli.start(['run', 'order.ts', '--in-memory', '--port', '0']);
   return new Promise((resolve, reject) => {
     child.stderr?.on('data', (chunk) => {
       const [address] = /http:[/.\d]+:\d+/.exec(String(chunk)) ?? [];

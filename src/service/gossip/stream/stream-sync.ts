@@ -29,6 +29,8 @@ interface SyncOptions extends StreamNode {
   wire: NatsTransport;
   /** A process with a disk uses an existing stream. It doesn't create one. */
   hasDisk: boolean;
+  /** Whether that disk has the data of an earlier process that was ready. */
+  hasOwnData?: boolean;
   progress: ProgressTracker;
   isHub(): boolean;
   log: Log;
@@ -197,8 +199,8 @@ export class StreamSync {
 
   /** A process with a disk needs a stream that it hasn't seen only to fill an empty directory. */
   get #isOptional(): boolean {
-    const { hasDisk, getLog } = this.#options;
-    const isNeeded = this.#isLoading && getLog().size === 0 && this.#stream.api.isExpected;
+    const { hasDisk, hasOwnData } = this.#options;
+    const isNeeded = this.#isLoading && !hasOwnData && this.#stream.api.isExpected;
     return hasDisk && !this.#reader.view && !isNeeded;
   }
 

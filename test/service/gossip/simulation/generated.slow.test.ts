@@ -35,12 +35,14 @@ describe('gossip services under random faults, in simulated time', () => {
       'freeze',
       'throttle',
       'state transfer',
+      'early request',
+      'failed stop',
       'kill a writer',
       'kill every process',
       'stop every process',
       'purge the stream',
       'remove the stream',
-      ...['absent', 'denied', 'down', 'full'].map((mode) => `JetStream ${mode}`),
+      ...['absent', 'denied', 'down', 'electing', 'full'].map((mode) => `JetStream ${mode}`),
     ];
     expect([...kinds, ...SERVER_FAULTS].filter((kind) => !steps.has(kind))).toEqual([]);
   });
@@ -52,12 +54,16 @@ test.each([
     [
       ['ignoreAuthErrorAbort: true,\n', ''],
       [
-        'connection?.start();',
-        "connection && this.wire.connection.closed().then((error) => error && send({ type: 'node.stopped', failure: error.message })); $&",
+        'services.add(service);',
+        "this.wire.connection.closed().then((error) => error && send({ type: 'node.stopped', failure: error.message })); $&",
       ],
     ],
   ],
-  ['ready means data', [['if (!this.#sources) return false;', 'return false;']]],
+  ['ready means data', [['!await probe.hasPeer())', 'true)']]],
+  [
+    "answers have the stream's writes",
+    [['this.context.isBehind() ? "This node', 'false ? "This node']],
+  ],
 ])('the generated test finds a bug that breaks "%s"', async (rule, edits) => {
   const build = new Build(undefined, [...SMALL_BATCHES, ...edits]);
   let isFound = false;
@@ -68,7 +74,10 @@ test.each([
 
 test.each([
   ['one kill loses no write', WITHOUT_COPIES],
-  ['the stream has every write', ['node.stream.load()', 'Promise.resolve()'] as const],
+  [
+    'the stream has every write',
+    [/merge: this.#merge,(?=\s+beforeCreate)/, 'merge() {},'] as const,
+  ],
 ])('its steps without an excuse find a bug that breaks "%s"', async (rule, edit) => {
   const build = new Build(undefined, [...SMALL_BATCHES, edit]);
   let isFound = false;

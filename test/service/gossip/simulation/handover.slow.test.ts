@@ -65,15 +65,15 @@ describe.each(['open', 'fixed'])('a process with %s membership that stops', (mem
     leaver.bytesPerMs = 1500;
     await leaver.put({ large: 'x'.repeat(6e6) });
     expect(await stop(leaver)).toBeGreaterThan(3.5);
-    expect([await peer.readKeys(), leaver.grep(/No peer/)]).toEqual([['large'], []]);
+    expect([await peer.readKeys(), leaver.loss]).toEqual([['large'], undefined]);
   });
 
-  test('gives up 3 seconds after its handover last advanced', async () => {
+  test('fails 30 seconds after its handover last advanced', async () => {
     const [peer, leaver] = await startCluster(2, { bytesPerMs: 20 });
     await writeKeys(leaver, 200);
     world.scheduler.after(5000, () => peer.pause());
-    expect(Math.round(await stop(leaver))).toBe(8);
-    expect(leaver.grep(/No peer has confirmed/)).toHaveLength(1);
+    expect(Math.round(await stop(leaver))).toBe(35);
+    expect(leaver.loss).toMatch(/No peer has confirmed \d+ writes .* no progress for 30 seconds/);
   });
 
   // A frozen connection holds a fixed ID for longer than a stop waits.
@@ -87,23 +87,47 @@ describe.each(['open', 'fixed'])('a process with %s membership that stops', (mem
     }
     await leaver.put({ last: 1 });
     await stop(leaver);
-    expect([await peer.readKeys(), leaver.grep(/No peer/)]).toEqual([['last'], []]);
+    expect([await peer.readKeys(), leaver.loss]).toEqual([['last'], undefined]);
   });
 
-  test('reconnects only once if NATS hangs', async () => {
+  test('fails if NATS hangs', async () => {
     const [, leaver] = await startCluster(2);
     world.nats.fail('hung');
     await leaver.put({ last: 1 });
-    expect(await stop(leaver)).toBeLessThan(7.5);
-    expect(leaver.grep(/No peer has confirmed/)).toHaveLength(1);
+    expect(await stop(leaver)).toBeLessThan(31);
+    expect(leaver.loss).toContain('No peer has confirmed 1 write ');
   });
+
+  test('waits for a paused peer, and passes its writes to a new process', async () => {
+    const [paused, leaver] = await startCluster(2);
+    paused.pause();
+    await leaver.put({ last: 1 });
+    const stopping = stop(leaver);
+    world.scheduler.after(15_000, () =>
+      world.start({ serve: membership === 'open' ? {} : { id: 'n2', nodes: IDS } }),
+    );
+    expect([(await stopping) > 15, leaver.loss]).toEqual([true, undefined]);
+    expect(await world.processes[2]!.readKeys()).toEqual(['last']);
+  });
+
+  test.each([undefined, '>'])(
+    'succeeds together with the other last process, beside a subscriber to %s',
+    async (subject) => {
+      const [first, second, dead] = await startCluster(3);
+      if (subject) world.nats.addMonitor(subject);
+      dead.kill();
+      await first.put({ last: 1 });
+      expect(await stop(first, second)).toBeLessThan(10);
+      expect([first.loss, second.loss]).toEqual([undefined, undefined]);
+    },
+  );
 
   test('waits for its only peer to reconnect', async () => {
     const [peer, leaver] = await startCluster(2);
     cutFor(peer, membership === 'open' ? 2000 : 700);
     await leaver.put({ last: 1 });
     await stop(leaver);
-    expect([await peer.readKeys(), leaver.grep(/No peer/)]).toEqual([['last'], []]);
+    expect([await peer.readKeys(), leaver.loss]).toEqual([['last'], undefined]);
   });
 
   test('waits for a peer to reconnect if the other peer stops too', async () => {
@@ -141,24 +165,47 @@ test('the last process stops immediately if its peers have announced their depar
   expect(await stop(last)).toBeLessThan(0.1);
 });
 
-describe('the only node of a fixed list that stops during an outage of NATS', () => {
-  const options = { serve: { nodes: ['n0'] } };
-  async function stopDuringOutage(outageMs: number) {
+describe.each([
+  ['the only node of a fixed list', { serve: { nodes: ['n0'] } }],
+  ['the only open node', {}],
+])('%s, when it stops during an outage of NATS,', (_, options) => {
+  async function stopDuringOutage(outageMs: number, signal?: AbortSignal) {
     world = new World(build, { jetstream: 'working' });
     const leaver = await world.join(options);
     cutFor(leaver, outageMs);
     await world.run(50);
     await leaver.put({ key: 1 });
-    expect(await stop(leaver)).toBeLessThan(4);
-    const keys = await (await world.join(options)).readKeys();
-    return { keys, hasWarned: leaver.grep(/No peer has confirmed.* are lost/).length > 0 };
+    const stopped = leaver.stop(signal);
+    await world.run(50);
+    expect(leaver.grep(/No peer has confirmed 1 write .* waits/)).toHaveLength(1);
+    await world.scheduler.settle(stopped);
+    return { keys: await (await world.join(options)).readKeys(), loss: leaver.loss };
   }
 
   test('stores its writes if NATS returns', async () => {
-    expect(await stopDuringOutage(1000)).toEqual({ keys: ['key'], hasWarned: false });
+    expect(await stopDuringOutage(25_000)).toEqual({ keys: ['key'], loss: undefined });
   });
 
-  test('warns otherwise', async () => {
-    expect(await stopDuringOutage(60_000)).toEqual({ keys: [], hasWarned: true });
+  test('fails otherwise', async () => {
+    const loss = expect.stringContaining('no progress for 30 seconds');
+    expect(await stopDuringOutage(35_000)).toEqual({ keys: [], loss });
+  });
+
+  test('fails early if its signal aborts', async () => {
+    const loss = expect.stringContaining('signal');
+    expect(await stopDuringOutage(2000, AbortSignal.abort())).toEqual({ keys: [], loss });
   });
 });
+
+test.each(['down', 'full'] as const)(
+  "processes that stop together while JetStream is %s don't rely on each other",
+  async (mode) => {
+    world = new World(build, { jetstream: 'working' });
+    const processes = [await world.join(), await world.join()];
+    world.nats.jetstream.mode = mode;
+    await processes[0]!.put({ key: 1 });
+    await world.run(1000);
+    await stop(...processes);
+    expect(processes.map(({ loss }) => typeof loss)).toEqual(['string', 'string']);
+  },
+);

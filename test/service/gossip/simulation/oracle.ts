@@ -14,6 +14,8 @@ export interface Observed {
   facts: Facts;
   /** Until the process is ready: the facts that each of its possible sources has. */
   owed: Facts | undefined;
+  /** The facts that were in the stream at its start, and that each of its answers must have. */
+  stored: Facts;
 }
 
 const intersect = (a: Facts, b: Facts) => new Set([...a].filter((fact) => b.has(fact)));
@@ -25,8 +27,10 @@ export class Oracle {
   readonly #running = new Set<Observed>();
   /** The acknowledged facts whose loss nothing excuses so far. */
   readonly #required: Facts = new Set();
-  /** The facts that vanished in a graceful stop without a warning. A later kill doesn't excuse them. */
+  /** The facts that vanished in a stop that succeeded. A later kill doesn't excuse them. */
   readonly #unexplained: Facts = new Set();
+  /** The facts that the stream has accepted since an operator last emptied it. */
+  readonly #stored: Facts = new Set();
   /** The facts of each data directory. */
   readonly #disks: Facts[] = [];
 
@@ -43,9 +47,21 @@ export class Oracle {
   /** @param facts The facts of its data directory, which it adds to from now on. */
   recordStart(name: string, facts: Facts = new Set()): Observed {
     const others = [...this.#running].map((other) => other.owed ?? other.facts);
-    const observed = { name, facts, owed: others.reduce(intersect, new Set(others[0])) };
+    const owed = others.reduce(intersect, new Set(others[0]));
+    const observed = { name, facts, owed, stored: new Set(this.#stored) };
     this.#running.add(observed);
     return observed;
+  }
+
+  /** @param text A whole message that the stream has accepted. */
+  recordStored(text: string): void {
+    for (const [, fact] of text.matchAll(/"([ud]\d+)"/g)) this.#stored.add(fact!);
+  }
+
+  recordAnswer({ name, stored }: Observed, lacking: readonly string[]): void {
+    const missing = lacking.filter((fact) => stored.has(fact));
+    if (missing.length > 0)
+      this.report("answers have the stream's writes", `${name} lacked ${summarize(missing)}`);
   }
 
   recordAcknowledgment(writer: Observed, fact: string): void {
@@ -60,6 +76,10 @@ export class Oracle {
     const returned = deleted.filter((key) => present.has(key));
     if (returned.length > 0) this.report('deletions last', `${reader.name} shows ${returned[0]}`);
     for (const fact of deleted) present.add(fact);
+    this.recordAnswer(
+      reader,
+      [...reader.stored].filter((fact) => !present.has(fact)),
+    );
     const forgotten = known.filter((fact) => !present.has(fact));
     if (forgotten.length > 0)
       this.report('reads only grow', `${reader.name} forgot ${summarize(forgotten)}`);
@@ -93,6 +113,8 @@ export class Oracle {
   /** Call this right after reading every process. A stop may have left its writes only in the stream. */
   recordPurge(): void {
     this.#unexplained.clear();
+    this.#stored.clear();
+    for (const { stored } of this.#running) stored.clear();
     this.#recordLoss('excused');
   }
 

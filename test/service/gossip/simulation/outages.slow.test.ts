@@ -76,8 +76,7 @@ describe.each(['open', 'fixed'])('a gossip cluster with %s membership', (members
     },
   );
 
-  // An attempt to connect that hangs outlasts the wait.
-  test.each(SERVER_FAULTS.filter((fault) => fault !== 'stopped behind a silent proxy'))(
+  test.each(SERVER_FAULTS)(
     'hands over its writes if NATS returns during a stop: %s',
     async (fault) => {
       const [first, second] = await startCluster(2);
@@ -86,7 +85,7 @@ describe.each(['open', 'fixed'])('a gossip cluster with %s membership', (members
       await second.put({ last: 1 });
       world.scheduler.after(1000, () => world.nats.recover());
       await world.scheduler.settle(second.stop());
-      expect([await hasKey(first, 'last'), second.grep(/No peer/)]).toEqual([true, []]);
+      expect([await hasKey(first, 'last'), second.loss]).toEqual([true, undefined]);
     },
   );
 
@@ -101,12 +100,22 @@ describe.each(['open', 'fixed'])('a gossip cluster with %s membership', (members
     expect(await hasKey(survivor, 'last')).toBe(true);
   });
 
-  test('stops after 3 seconds if NATS stays down, and warns', async () => {
+  test('fails its stop after 30 seconds if NATS stays down', async () => {
     const [first] = await startCluster(2);
     world.nats.fail('stopped');
     await first.put({ last: 1 });
-    await world.scheduler.settle(first.stop(), 4000);
-    expect(first.grep(/No peer has confirmed/)).toHaveLength(1);
+    await world.scheduler.settle(first.stop(), 31_000);
+    expect(first.loss).toContain('No peer has confirmed');
+  });
+
+  test("doesn't wait for NATS if a peer has confirmed every write", async () => {
+    const [, leaver] = await startCluster(2);
+    await leaver.put({ old: 1 });
+    await world.run(3000);
+    world.nats.fail('stopped');
+    await world.run(100);
+    await world.scheduler.settle(leaver.stop(), 4000);
+    expect(leaver.loss).toBeUndefined();
   });
 
   test('replaces a dead connection whose buffer never drains, repeatedly', async () => {

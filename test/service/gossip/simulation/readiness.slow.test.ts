@@ -1,3 +1,6 @@
+import { mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { Build, SMALL_BATCHES } from './sandbox.ts';
 import type { ProcessOptions, SimulatedProcess } from './simulated-process.ts';
@@ -13,9 +16,7 @@ const KEY_COUNT = 200;
 
 /** Returns what a process has when it first becomes ready, and whether it has warned. */
 async function whenReady(process: SimulatedProcess) {
-  await world.waitUntil(
-    async () => process.service && !(await process.getStatus()).gossip.isBehind,
-  );
+  await world.waitUntil(() => process.service);
   const hasData = (await process.readKeys()).length === KEY_COUNT;
   expect(await process.isReady()).toBe(true);
   return { hasData, hasWarned: process.grep(/without having caught up/).length > 0 };
@@ -38,10 +39,6 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
     await world.scheduler.settle(source.started);
     for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
     await world.run(30_000);
-  });
-
-  test('warns that the data is lost only if all processes stop', () => {
-    expect(source.grep(/in memory only/)).toEqual([expect.stringContaining('all processes stop')]);
   });
 
   test("doesn't catch up with another new process while their source reconnects", async () => {
@@ -87,7 +84,7 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
     await world.run(1000);
     source.kill();
     const waitedMs = await world.waitUntil(() => process.grep(/without having/).length);
-    expect(Math.round(waitedMs / 1000)).toBe(10);
+    expect(Math.round(waitedMs / 1000)).toBe(11);
     expect(await whenReady(process)).toEqual(GAVE_UP);
   });
 
@@ -104,19 +101,33 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
     );
   });
 
-  test('gives up on a connected peer that has never responded', async () => {
-    source.pause();
-    expect(await whenReady(start())).toEqual(GAVE_UP);
-  });
+  test.each([undefined, '>', 'maelstate.default.>'])(
+    'waits for a paused peer, and so does the next one, beside a subscriber to %s',
+    async (subject) => {
+      if (subject) world.nats.addMonitor(subject);
+      const first = start();
+      await world.run(subject ? 100 : 1000);
+      source.pause();
+      const second = start();
+      await world.run(90_000);
+      expect([first.service, second.service]).toEqual([undefined, undefined]);
+      expect(second.grep(/is waiting for a process/)).toHaveLength(1);
+      source.resume();
+      expect([await whenReady(second), await whenReady(first)]).toEqual([COMPLETE, COMPLETE]);
+    },
+  );
 
-  test("doesn't take a process that has given up for a source", async () => {
-    const first = start();
-    await world.run(500);
-    source.pause();
-    world.scheduler.after(19_000, () => source.resume());
-    const second = start();
-    expect([await whenReady(second), await whenReady(first)]).toEqual([GAVE_UP, COMPLETE]);
-  });
+  test.each([undefined, '>'])(
+    "doesn't wait for other new processes, or for a subscriber to %s",
+    async (subject) => {
+      source.kill();
+      if (subject) world.nats.addMonitor(subject);
+      const processes = [start(), start()];
+      expect(await world.waitUntil(() => processes.every(({ service }) => service))).toBeLessThan(
+        7000,
+      );
+    },
+  );
 });
 
 test('a new process gets a status report that exceeds max_payload', async () => {
@@ -128,45 +139,96 @@ test('a new process gets a status report that exceeds max_payload', async () => 
   expect(await whenReady(world.start({ serve: { id: nodes[1]!, nodes } }))).toEqual(COMPLETE);
 });
 
-test('a new process warns if it forgets its only source', async () => {
-  const source = await world.join({ bytesPerMs: 50 });
-  for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
-  await world.run(1000);
-  const process = world.start();
-  await world.run(1000);
-  source.pause();
-  expect(await whenReady(process)).toEqual(GAVE_UP);
-});
-
-test("a new process warns if it can't tell a silent peer from a subscriber to its own subjects", async () => {
+test('a new process waits for a paused peer although NATS still has its own earlier connection', async () => {
   const source = await world.join({ serve: { id: 'n0', nodes: IDS } });
-  await source.put({ key: 1 });
+  for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 1 });
   const options = { serve: { id: 'n1', nodes: IDS } };
   const crashed = await world.join(options);
   world.nats.freeze(crashed); // NATS keeps the subscriptions of a host that has lost power.
   crashed.kill();
   source.pause();
-  const process = await world.join(options);
-  expect([await process.isReady(), await process.readKeys()]).toEqual([true, []]);
-  expect(process.grep(/reads may be incomplete/)).toHaveLength(1);
+  world.scheduler.after(60_000, () => source.resume());
+  expect(await whenReady(world.start(options))).toEqual(COMPLETE);
 });
 
-test("a new process doesn't catch up with a peer that stops before it has loaded the stream", async () => {
-  world = new World(build, { jetstream: 'working' });
-  const source = await world.join({ serve: { id: 'n0', nodes: IDS } });
-  for (let key = 1; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
-  await world.run(30_000);
-  world.nats.jetstream.mode = 'down';
-  const leaver = await world.join({ serve: { id: 'n1', nodes: IDS }, bytesPerMs: 20 });
-  source.kill();
-  await world.waitUntil(() => leaver.grep(/has not reached any peer/).length);
-  const process = world.start({ serve: { id: 'n2', nodes: IDS } });
-  await world.run(7000);
-  await leaver.put({ last: 1 });
-  await world.scheduler.settle(leaver.stop());
-  expect(await process.isReady()).toBe(false);
-  world.nats.jetstream.mode = 'working';
-  expect((await whenReady(process)).hasData).toBe(true);
+describe('a new process beside a paused peer', () => {
+  async function startBesidePausedPeer(jetstream: boolean) {
+    world = new World(build, { jetstream: 'working' });
+    const source = await world.join({ serve: { jetstream } });
+    for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 1 });
+    source.pause();
+    world.scheduler.after(60_000, () => source.resume());
+    return whenReady(world.start());
+  }
+
+  test('starts with the data of the stream', async () => {
+    expect(await startBesidePausedPeer(true)).toEqual({ hasData: true, hasWarned: true });
+  });
+
+  test("doesn't rely on a stream that it has created itself", async () => {
+    expect(await startBesidePausedPeer(false)).toEqual(COMPLETE);
+  });
+});
+
+describe('a data directory', () => {
+  let dataDir: string;
+  beforeEach(() => void (dataDir = mkdtempSync(join(tmpdir(), 'readiness-'))));
+  afterEach(() => rmSync(dataDir, { recursive: true }));
+
+  test("isn't data until a process has been ready with it", async () => {
+    const source = await world.join({ serve: { id: 'n0', nodes: IDS }, bytesPerMs: 50 });
+    for (let key = 0; key < KEY_COUNT; key++) await source.put({ [key]: 'x'.repeat(1000) });
+    await world.run(30_000);
+    const options = { serve: { id: 'n1', nodes: IDS, dataDir } };
+    const killed = world.start(options);
+    await world.run(2000);
+    killed.kill();
+    const second = world.start(options);
+    expect(await whenReady(second)).toEqual(COMPLETE);
+    second.kill();
+    source.pause();
+    expect(await whenReady(world.start(options))).toEqual(COMPLETE);
+  });
+
+  test.each([['auto'], [['new']]])(
+    'with only the data of another ID fails the start, with nodes %j',
+    async (nodes) => {
+      const start = (id: string) =>
+        world.join({ serve: { id, dataDir, ...(nodes !== 'auto' && { nodes: [id] }) } });
+      const old = await start('old');
+      await old.put({ key: 1 });
+      await world.scheduler.settle(old.stop());
+      for (const _ of [1, 2]) await expect(start('new')).rejects.toThrow('set the ID to "old"');
+      renameSync(join(dataDir, 'old'), join(dataDir, 'new'));
+      expect(await (await start('new')).readKeys()).toEqual(['key']);
+    },
+  );
+
+  test('with the data of another ID is no obstacle if that ID is listed, or a peer has data', async () => {
+    const old = await world.join({ serve: { id: 'n0', nodes: IDS, dataDir } });
+    await old.put({ key: 1 });
+    await world.scheduler.settle(old.stop());
+    const listed = await world.join({ serve: { id: 'n1', nodes: IDS, dataDir } });
+    await world.scheduler.settle(listed.stop());
+    await (await world.join()).put({ other: 1 });
+    expect(await (await world.join({ serve: { id: 'new', dataDir } })).readKeys()).toEqual([
+      'other',
+    ]);
+  });
+});
+
+test('a node that every peer refuses fails its start, or rejects requests while that lasts', async () => {
+  const stale = await world.join({ serve: { id: 'n2', nodes: IDS } });
+  stale.cut();
+  const peer = await world.join({ serve: { id: 'n0', nodes: ['n0', 'n1'] } });
+  const options = { serve: { id: 'n3', nodes: ['n0', 'n3'] } };
+  await expect(world.join(options)).rejects.toThrow('Messages from n3 are refused by n0');
+  stale.isCut = false;
+  await world.waitUntil(async () => !(await stale.isReady()));
+  await expect(stale.put({ key: 1 })).rejects.toMatchObject({ code: 11 });
+  await world.scheduler.settle(peer.stop());
+  await world.waitUntil(() => stale.isReady());
+  await stale.put({ key: 1 });
 });
 
 test.each([
@@ -207,7 +269,7 @@ describe.each(['open', 'fixed'])(
     });
 
     test('waits for JetStream again if that peer dies first', async () => {
-      await world.waitUntil(() => process.service);
+      await world.run(2500);
       source.kill();
       await world.run(30_000);
       expect(await process.isReady()).toBe(false);

@@ -16,6 +16,12 @@ const DURATIONS_MS = [100, 2000, 6000, 32_000];
 /** A process that is impaired for less than this must be waited for. The margin is for sampling. */
 const BRIEF_MS = 700;
 
+/** How long a stop waits without progress before it fails. */
+const STOP_MS = 30_000;
+
+/** The client that sends requests to the processes that are starting. */
+const CLIENT = 'c-early';
+
 /** The time in which the processes notice a dead peer, and route around it. */
 const NOTICE_MS = 30_000;
 
@@ -31,6 +37,8 @@ interface Member {
   observed: Observed;
   id: string;
   disk: Disk | undefined;
+  /** Whether an earlier process has used that disk. */
+  isRestart: boolean;
   startedAt: number;
   /** The processes that were running at its start. */
   elders: Member[];
@@ -42,9 +50,6 @@ interface Member {
 }
 
 const hasStarted = ({ process }: Member) => process.service !== undefined;
-
-const hasLeftUnconfirmed = ({ process }: Member) =>
-  process.grep(/No peer has confirmed/).length > 0;
 
 /** Runs a random sequence of joins, stops, and faults under a write load, and then heals everything. */
 export class Scenario {
@@ -58,6 +63,8 @@ export class Scenario {
   readonly #disks: Disk[] = [];
   /** The processes whose end the oracle hasn't been told about. */
   #members: Member[] = [];
+  /** The receiver of each of the client's requests, by `msg_id`. */
+  readonly #asked: Observed[] = [];
   #nextKey = 0;
   #isWriting = true;
   /** The time at which the last fault ends. */
@@ -74,11 +81,17 @@ export class Scenario {
     const jetstream = random.pick(['absent', 'denied', 'working', 'working', 'working'] as const);
     this.steps.add(`JetStream ${jetstream}`);
     this.#world = new World(build, { seed, maxPayload, jetstream });
-    this.#world.nats.onPublish = (_, data) =>
-      data.includes('"mapState"') && this.steps.add('state transfer');
+    this.#world.nats.onPublish = (subject, data) => {
+      if (data.includes('"mapState"')) this.steps.add('state transfer');
+      if (subject.endsWith(CLIENT)) this.#receiveReply(JSON.parse(data.toString()).body);
+    };
+    // A part of a checkpoint or of a large message counts only together with the other parts.
+    this.#world.nats.jetstream.onStore = (subject, headers, data) =>
+      /\.(entries|copies)/.test(subject) && !headers && this.oracle.recordStored(data.toString());
     this.#settings = {
       // A connection that hangs hides a denial too.
       hasJetStream: jetstream !== 'absent',
+      canUseJetStream: jetstream === 'working',
       isOpen: random.chance(0.7),
       diskShare: random.pick([0, 0, 0.4, 1]),
       maxSkewMs: random.pick([0, 0, 2000, 3.6e6]),
@@ -124,6 +137,13 @@ export class Scenario {
       return member && step(member);
     };
     const stop = withTarget((member) => this.#stop(member));
+    const pause = withTarget(({ process }) =>
+      this.#inject(
+        `pause ${process.name}`,
+        () => process.pause(),
+        () => process.resume(),
+      ),
+    );
     const failServer = () => {
       const fault = this.#random.pick(SERVER_FAULTS);
       if (!nats.fault)
@@ -134,7 +154,7 @@ export class Scenario {
         );
     };
     const failJetStream = () => {
-      const mode = this.#random.pick(['down', 'full'] as const);
+      const mode = this.#random.pick(['down', 'electing', 'full'] as const);
       if (nats.jetstream.mode === 'working')
         this.#inject(
           `JetStream ${mode}`,
@@ -159,6 +179,9 @@ export class Scenario {
         this.#stop(member);
       }),
       failJetStream,
+      () => [failJetStream(), this.#join()],
+      () => [failJetStream(), stop()],
+      () => [pause(), this.#join()],
       () => this.#purge(),
       () => (this.#random.chance(0.5) ? this.#killWriter() : this.#loseEveryProcess()),
       withTarget((member) => this.#overwrite(member)),
@@ -176,13 +199,7 @@ export class Scenario {
           () => (process.isCut = false),
         ),
       ),
-      withTarget(({ process }) =>
-        this.#inject(
-          `pause ${process.name}`,
-          () => process.pause(),
-          () => process.resume(),
-        ),
-      ),
+      pause,
       withTarget(({ process }) =>
         this.#inject(
           `throttle ${process.name}`,
@@ -266,6 +283,7 @@ export class Scenario {
       observed,
       id,
       disk,
+      isRestart: isOldDisk,
       startedAt,
       elders,
       disconnectedAt: startedAt,
@@ -408,9 +426,41 @@ export class Scenario {
       this.#observeFaults();
       for (const member of this.#members.filter(hasEnded)) await this.#observeEnd(member);
       await this.#observeReadiness();
+      this.#askStartingProcesses();
       if (this.#isWriting) this.#write();
       await this.#world.run(0);
     }
+  }
+
+  #askStartingProcesses(): void {
+    const { nats } = this.#world;
+    for (const { process, observed } of this.#members.filter((member) => !hasStarted(member))) {
+      const subject = nats.listSubjects(process).find((each) => each.endsWith('.claim'));
+      // A large request would fill a narrow link.
+      const facts = [...observed.stored].slice(-20);
+      if (!subject || !this.#random.chance(0.3)) continue;
+      const body = { type: 'lacks', facts, msg_id: this.#asked.push(observed) - 1 };
+      const message = { src: CLIENT, dest: subject.split('.')[2], body };
+      nats.redeliver(
+        subject.replace(/\.claim$/, ''),
+        Buffer.from(JSON.stringify(message)),
+        process,
+      );
+    }
+  }
+
+  #receiveReply({
+    in_reply_to,
+    code,
+    fact,
+  }: {
+    in_reply_to: number;
+    code?: number;
+    fact?: string;
+  }) {
+    if (code === 11) this.steps.add('early request');
+    else if (code !== undefined) this.oracle.report('early requests get error 11', `got ${code}`);
+    else this.oracle.recordAnswer(this.#asked[in_reply_to]!, fact ? [fact] : []);
   }
 
   #observeFaults(): void {
@@ -425,6 +475,9 @@ export class Scenario {
       if (nats.fault || isLogged || nats.countSubscriptions(process) === 0)
         member.disconnectedAt = member.impairedAt = this.#time;
       if (process.heldTasks || process.bytesPerMs === 1) member.impairedAt = this.#time;
+      // A process with a disk doesn't need JetStream.
+      const isUnavailable = ['down', 'electing'].includes(nats.jetstream.mode);
+      if (member.isRestart && !hasStarted(member) && isUnavailable) member.observed.stored.clear();
       if (member.stoppingAt !== undefined) this.#departures.set(member, this.#time);
     }
   }
@@ -432,10 +485,8 @@ export class Scenario {
   async #observeReadiness(): Promise<void> {
     const newlyReady: Member[] = [];
     for (const member of this.#listReadable().filter(({ observed }) => observed.owed)) {
-      // Unlike `/ready`, this doesn't let time pass while the process is behind.
-      if ((await member.process.getStatus()).gossip.isBehind) continue;
       if (!(await member.process.isReady()))
-        this.oracle.report('/ready follows /status', member.process.name);
+        this.oracle.report('/ready follows serve()', member.process.name);
       await this.#read(member);
       newlyReady.push(member);
     }
@@ -446,12 +497,13 @@ export class Scenario {
           this.oracle.recordReady(member.observed, isExcused);
   }
 
-  /** Returns whether a process has warned, or its peers all stayed disconnected after it had connected. */
-  #mayLackData({ process, elders, disconnectedAt }: Member): boolean {
+  /** Returns whether a process has stored data and has warned, or its peers all stayed disconnected after it had connected. */
+  #mayLackData({ process, elders, disconnectedAt, isRestart }: Member): boolean {
+    const hasStoredData = isRestart || this.#settings.canUseJetStream;
     const hasWarned = process.grep(/without having caught up/).length > 0;
     const isAbsent = (elder: Member) =>
       elder.disconnectedAt >= disconnectedAt + BRIEF_MS || !this.#members.includes(elder);
-    return hasWarned || elders.every(isAbsent);
+    return (hasStoredData && hasWarned) || elders.every(isAbsent);
   }
 
   async #observeEnd(member: Member): Promise<void> {
@@ -464,25 +516,26 @@ export class Scenario {
       process.kill();
       return this.#recordEnd(member, true);
     }
-    // Only the transfer of a backlog over a narrow link can take longer.
-    const isNarrow = this.#settings.bytesPerMs < 1000 || this.steps.has('throttle');
-    if (this.#time - stoppingAt > (isNarrow ? 60_000 : 10_000))
-      this.oracle.report('a stop ends', process.name);
-    const hasCompany = [...this.#departures].some(
-      ([other, time]) => other !== member && time >= stoppingAt,
-    );
     const isWell = ({ impairedAt }: Member) => impairedAt < stoppingAt + BRIEF_MS;
     const peers = this.#listReadable().filter((peer) => peer.startedAt < stoppingAt - 2000);
     const hasWitness = isWell(member) && peers.some(isWell);
-    if (hasWitness && !member.disk && hasLeftUnconfirmed(member))
-      this.oracle.report('a stop waits for its peers', process.name);
+    // Only a fault, or the transfer of a backlog over a narrow link, can take longer.
+    const isNarrow = this.#settings.bytesPerMs < 1000 || this.steps.has('throttle');
+    const isPrompt = (hasWitness || member.disk) && !isNarrow;
+    const stopMs = this.#time - stoppingAt;
+    if (stopMs > (isPrompt ? 10_000 : 4 * STOP_MS))
+      this.oracle.report('a stop ends', `${process.name} took ${stopMs} ms`);
+    if (process.loss !== undefined) this.steps.add('failed stop');
+    if (process.loss !== undefined && (hasWitness || member.disk || stopMs < STOP_MS))
+      this.oracle.report('a stop fails only after its wait', `${process.name}: ${process.loss}`);
     const hasKill = [...this.#departures].some(
       ([other, time]) => other.stoppingAt === undefined && time >= stoppingAt,
     );
-    await this.#recordEnd(
-      member,
-      hasLeftUnconfirmed(member) || hasKill || (hasCompany && !hasWitness),
-    );
+    // Without JetStream, the data ends with the last process that is connected.
+    const stays = (other: Member) =>
+      hasStarted(other) && other.stoppingAt === undefined && other.disconnectedAt < stoppingAt;
+    const mayBeLast = !this.#settings.canUseJetStream && !this.#members.some(stays);
+    await this.#recordEnd(member, process.loss !== undefined || hasKill || mayBeLast);
   }
 
   async #recordEnd(member: Member, mayLoseWrites: boolean): Promise<void> {
@@ -544,9 +597,10 @@ export class Scenario {
     }
     if (!(await this.#hasConverged()))
       oracle.report('processes converge', 'the maps differ, or the stream lacks entries');
-    for (const { name, logs } of this.#world.processes)
+    for (const { name, logs, loss, failure } of this.#world.processes)
       for (const { text } of logs.filter(({ level }) => level === 'error'))
-        if (!(this.#settings.hasJetStream && text.includes('Cannot use the JetStream stream')))
-          oracle.report('nothing logs an error', `${name}: ${text}`);
+        if (!text.endsWith(loss ?? failure ?? '\n'))
+          if (!(this.#settings.hasJetStream && text.includes('Cannot use the JetStream stream')))
+            oracle.report('nothing logs an error', `${name}: ${text}`);
   }
 }

@@ -1,5 +1,5 @@
 /** How a server treats JetStream requests. The responses follow nats-server 2.9. */
-export type JetStreamMode = 'absent' | 'denied' | 'working' | 'down' | 'full';
+export type JetStreamMode = 'absent' | 'denied' | 'working' | 'down' | 'electing' | 'full';
 
 interface Stored {
   seq: number;
@@ -15,6 +15,8 @@ export class SimulatedJetStream {
   mode: JetStreamMode;
   /** The storage limit. Like a real server, it accepts one message beyond that. */
   capacity = Infinity;
+  /** Called with each message that the stream stores. */
+  onStore = (_subject: string, _headers: string, _data: Buffer): unknown => undefined;
   /** An injected bug. */
   acceptsEveryCheckpoint = false;
   /** The number of checkpoints that were accepted and rejected. */
@@ -49,6 +51,12 @@ export class SimulatedJetStream {
     if (this.mode === 'absent' || !(operation || (this.messages && subject.includes('.stored.'))))
       return undefined;
     if (this.mode === 'down') return 'silence';
+    if (this.mode === 'electing') {
+      if (!operation) return 'silence';
+      // Without a leader, a replica that is behind can respond.
+      const stale = { config: {}, state: { first_seq: 0, last_seq: 0 }, cluster: { name: 'c' } };
+      return ofStream === 'INFO' && this.messages ? stale : fail(10_008, 'temporarily unavailable');
+    }
     if (request === 'INFO') return { limits: { max_storage: -1 } };
     if (request === 'STREAM.NAMES')
       return this.messages ? { total: 1, streams: [this.#name] } : { total: 0, streams: null };
@@ -106,6 +114,7 @@ export class SimulatedJetStream {
       if (!isAccepted) return fail(10_071, `wrong last sequence: ${last}`);
     }
     messages.push({ seq: ++this.#last, subject, data: Buffer.from(data), hdrs: btoa(headers) });
+    this.onStore(subject, headers, data);
     return { seq: this.#last };
   }
 }

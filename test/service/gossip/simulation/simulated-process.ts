@@ -41,8 +41,9 @@ function defineMap({ defineReplicated, Json, lastWriterWins, request, Type }: an
     requests: {
       put: request({ values: Json, remove: Type.Optional(Type.Array(Type.String())) }),
       keys: request({}, { keys: Type.Array(Type.String()) }),
+      lacks: request({ facts: Type.Array(Type.String()) }, { fact: Json }),
     },
-    isRead: ({ type }: any) => type === 'keys',
+    isRead: ({ type }: any) => type !== 'put',
     value: lastWriterWins(),
     answer: {
       put: (_: unknown, { values, remove = [] }: any) => ({
@@ -50,6 +51,11 @@ function defineMap({ defineReplicated, Json, lastWriterWins, request, Type }: an
         reply: {},
       }),
       keys: (map: object) => ({ reply: { keys: Object.keys(map) } }),
+      // See `oracle.ts`. Unlike all keys, this reply fits into one message.
+      lacks: (map: object, { facts }: { facts: string[] }) => {
+        const fact = facts.find((key) => !(key in map || `d${key.slice(1)}` in map));
+        return { reply: { fact: fact ?? null } };
+      },
     },
   });
 }
@@ -66,6 +72,8 @@ export class SimulatedProcess implements Host {
   service: any;
   /** The reason that `serve()` rejected, or that the service stopped by itself. */
   failure: string | undefined;
+  /** The reason that `close()` rejected. */
+  loss: string | undefined;
   isAlive = true;
   isCut = false;
   heldTasks: Task[] | undefined;
@@ -75,6 +83,7 @@ export class SimulatedProcess implements Host {
   readonly timers = new Set<{ task?: Task }>();
   readonly #world: Surroundings;
   readonly #instance: ReturnType<Build['acquire']>;
+  #isStopping = false;
   readonly #openFiles = new Set<number>();
   /** Each of these functions writes a random part of an unfinished disk write. */
   readonly #tornWrites = new Set<() => void>();
@@ -102,7 +111,7 @@ export class SimulatedProcess implements Host {
     this.started = service.serve(defineMap(gossip), settings as any).then(
       (served: any) => {
         this.service = served;
-        served.ended.then((failure?: string) => (this.failure = failure));
+        served.ended.then((failure?: string) => this.#isStopping || (this.failure = failure));
       },
       (error: Error) => void (this.failure = error.message),
     );
@@ -130,14 +139,14 @@ export class SimulatedProcess implements Host {
     return Number(new RegExp(`^maelstate_${name} (.+)`, 'm').exec(text)?.[1]);
   }
 
-  /** Takes up to 800 ms if the node is behind. */
   async isReady(): Promise<boolean> {
     return this.service !== undefined && (await this.#get('/ready')).ok;
   }
 
   /** Closes the service, and then exits. */
-  async stop(): Promise<void> {
-    await this.service.close();
+  async stop(signal?: AbortSignal): Promise<void> {
+    this.#isStopping = true;
+    await this.service.close({ signal }).catch((error: Error) => (this.loss = error.message));
     // After a kill, the copy still counts the dead node's share of the memory.
     if (this.isAlive) this.#world.build.release(this.#instance);
     this.#exit();
