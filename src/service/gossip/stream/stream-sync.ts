@@ -111,17 +111,6 @@ export class StreamSync {
   }
 
   /**
-   * Creates a missing stream without reading any data. It resolves if JetStream is only down.
-   *
-   * @throws UsageError if a process without a disk can never store its data.
-   */
-  async check(): Promise<void> {
-    const { hasDisk, wire, beforeCreate } = this.#options;
-    if (hasDisk || !wire.isOpen || this.#stream.isPrepared) return;
-    await this.#stream.prepare(beforeCreate).catch((error: Error) => this.#refuse(error));
-  }
-
-  /**
    * Starts, and resolves to `true` when reads show the stream's data. It waits while JetStream is down.
    * With a disk, it resolves to `false` if there is no stream, or the process doesn't depend on one.
    *
