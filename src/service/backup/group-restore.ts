@@ -1,9 +1,8 @@
 import type { EndpointId } from '../../node/wire/message.ts';
 import { UsageError } from '../../node/wire/usage-error.ts';
 import { isPlainObject } from '../../replication/plain-values.ts';
-import { hasData, readBackup } from './backup.ts';
+import { hasData, isStreamBackup, readBackup } from './backup.ts';
 import type { StoredService } from '../replica/data-directories.ts';
-import { isStreamBackup } from './stream-backup.ts';
 
 /**
  * Resolves the `restore` option of `serve({ a, b })`. A single path applies to every service.

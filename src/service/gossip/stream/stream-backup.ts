@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
-import { closeSync, readFileSync, readSync } from 'node:fs';
-import type { Log } from '../../node/api/log.ts';
-import { syncParentDirectories, writeFileAtomically } from '../../node/storage/files.ts';
-import { UsageError } from '../../node/wire/usage-error.ts';
-import { covers, type ReplicatedLog } from '../../replication/gossip/crdts/replicated-log.ts';
-import { mergeCopy, type StreamCopy } from '../gossip/stream/stream-copy.ts';
-import type { ReadingNode } from '../gossip/stream/stream-reader.ts';
-import type { ProgressTracker } from '../gossip/watch/progress-tracker.ts';
-import { openBackup } from './backup.ts';
+import { closeSync, readFileSync } from 'node:fs';
+import type { Log } from '../../../node/api/log.ts';
+import { syncParentDirectories, writeFileAtomically } from '../../../node/storage/files.ts';
+import { UsageError } from '../../../node/wire/usage-error.ts';
+import { covers, type ReplicatedLog } from '../../../replication/gossip/crdts/replicated-log.ts';
+import { mergeCopy, type StreamCopy } from './stream-copy.ts';
+import type { ReadingNode } from './stream-reader.ts';
+import type { ProgressTracker } from '../watch/progress-tracker.ts';
+import { isStreamBackup, STREAM_BACKUP_SIGNATURE } from '../../backup/backup.ts';
 
 /*
  * A backup of gossip services has the messages of their streams, so it needs none of their code. Its lines:
@@ -16,12 +16,11 @@ import { openBackup } from './backup.ts';
  * - For each stream, `{ cluster, first, last }`, and then `[subject, seq, header, base64]` for each message.
  * - The SHA-256 digest of the other lines.
  */
-const SIGNATURE = 'maelstate stream backup ';
 const FORMAT = 1;
 const DIGEST_LINE_BYTES = 65;
 
 function* encodeLines(copies: readonly StreamCopy[]): Generator<string> {
-  yield SIGNATURE + FORMAT;
+  yield STREAM_BACKUP_SIGNATURE + FORMAT;
   for (const { messages, ...stream } of copies) {
     yield JSON.stringify(stream);
     for (const [subject, list] of messages)
@@ -44,19 +43,6 @@ export function writeStreamBackup(file: string, copies: readonly StreamCopy[]): 
   syncParentDirectories(file);
 }
 
-/** @throws UsageError if the file can't be opened. */
-export function isStreamBackup(file: string): boolean {
-  const [backup, start] = [openBackup(file), Buffer.alloc(SIGNATURE.length)];
-  try {
-    readSync(backup, start);
-  } catch {
-    return false; // It is a directory.
-  } finally {
-    closeSync(backup);
-  }
-  return start.toString() === SIGNATURE;
-}
-
 /** @throws UsageError if the file is missing, damaged, or of another kind. */
 export function readStreamBackup(file: string): StreamCopy[] {
   if (!isStreamBackup(file))
@@ -65,7 +51,7 @@ export function readStreamBackup(file: string): StreamCopy[] {
     );
   const bytes = readFileSync(file);
   let start = bytes.indexOf('\n') + 1;
-  const format = Number(bytes.toString('utf8', SIGNATURE.length, start));
+  const format = Number(bytes.toString('utf8', STREAM_BACKUP_SIGNATURE.length, start));
   if (format > FORMAT)
     throw new UsageError(`${file} has format ${format}, which needs a newer release of maelstate.`);
   const end = Math.max(0, bytes.length - DIGEST_LINE_BYTES);
