@@ -30,7 +30,7 @@ test('every JSON log line has a time and a level, including a fatal error', asyn
   const inMemory = await startWithJsonLog();
   await inMemory.node.ready();
   const first = inMemory.lines();
-  expect(first.map(({ level }) => level)).toEqual(['warning', 'info']);
+  expect(first.map(({ level }) => level)).toEqual(['info']);
   expect(Date.parse(first[0]?.time ?? '')).toBeGreaterThan(Date.now() - 60_000);
   await inMemory.node.end();
 

@@ -111,7 +111,12 @@ const counter = defineService({
 });
 
 async function startCounter(options: object = {}) {
-  const service = await serve(counter, { log: () => {}, totalTimeoutMs: 30_000, ...options });
+  const service = await serve(counter, {
+    log: () => {},
+    totalTimeoutMs: 30_000,
+    inMemory: !('dataDir' in options),
+    ...options,
+  });
   cleanups.push(() => service.close());
   await service.add({ by: 0 });
   const forward = (path: string, init: RequestInit) =>

@@ -25,7 +25,7 @@ const define = (name) =>
 
 const names = Array.from({ length: mapCount }, (_, index) => `map${index}`);
 const definitions = Object.fromEntries(names.map((name) => [name, define(name)]));
-const group = await serve(definitions, { dataDir, log() {} });
+const group = await serve(definitions, { dataDir, inMemory: !dataDir, log() {} });
 const maps = names.map((name) => group[name]);
 
 let lastId = 0;
