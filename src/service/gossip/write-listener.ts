@@ -87,11 +87,12 @@ export class WriteListener {
   }
 
   #receive(range: EntryRange, bytes: number, isPublished: boolean): void {
-    const { getContext, canMerge, notify } = this.#options;
+    const { wire, getContext, canMerge, notify } = this.#options;
     const { origin, upTo, values } = range;
     if (typeof origin !== 'string' || !Number.isSafeInteger(upTo) || !Array.isArray(values)) return;
     const { nodeIds, latestLog } = getContext();
-    if (!nodeIds.includes(origin.split(':', 1)[0]!) || !canMerge()) return;
+    const writer = origin.split(':', 1)[0]!;
+    if (!nodeIds.includes(writer) || wire.partitions.blocks(writer) || !canMerge()) return;
     if (latestLog.reaches(range))
       return notify({ type: 'data.loaded', ranges: [range], isPublished });
     if (this.#heldBytes > MAX_HELD_BYTES) return;

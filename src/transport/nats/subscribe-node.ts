@@ -1,6 +1,6 @@
 import type { EndpointId, Message } from '../../node/wire/message.ts';
 import type { NatsTransport } from './nats-transport.ts';
-import { TEST_MODE_VARIABLE, withSimulatedPartitions } from './simulated-partitions.ts';
+import { getPartitionSubject, TEST_MODE_VARIABLE } from './simulated-partitions.ts';
 
 /** The NATS queue group in which a cluster's nodes share requests. */
 export const QUEUE_GROUP = 'nodes';
@@ -19,11 +19,12 @@ export function subscribeNode(
   nodeId: EndpointId,
   onMessage: (message: unknown) => void,
 ): void {
-  // Under the test harness, partitions can block direct messages.
-  const onDirectMessage = process.env[TEST_MODE_VARIABLE]
-    ? withSimulatedPartitions(wire, nodeId, onMessage)
-    : onMessage;
-  wire.listen(wire.getSubject(nodeId), onDirectMessage);
+  const [subject, { partitions }] = [wire.getSubject(nodeId), wire];
+  if (process.env[TEST_MODE_VARIABLE])
+    wire.listen(getPartitionSubject(subject), (ids) => partitions.update(ids as EndpointId[]));
+  wire.listen(subject, (message) => {
+    if (!partitions.blocks((message as Message | undefined)?.src ?? '')) onMessage(message);
+  });
 }
 
 /** Subscribes a node to its cluster's queue, whose requests get its ID as `dest`. Returns the function that unsubscribes. */

@@ -24,7 +24,7 @@ const map = lastWriterWins<string>();
 /** Returns the node, reader, and writer of a new process. */
 function connect(server: SimulatedJetStream, request: Function, maxPayload = 1600) {
   const connection = { request, info: { jetstream: true, max_payload: maxPayload } };
-  const wire = { cluster: 'test', connection, createHeaders } as any;
+  const wire = { cluster: 'test', connection, createHeaders, partitions: {} } as any;
   const stream = new JetStream(wire);
   const node = {
     log: map.nothing as MapLog,

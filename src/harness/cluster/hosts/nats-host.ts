@@ -26,8 +26,10 @@ export interface NatsClusterAddress {
  * client requests. The nodes are either already running or started and stopped by another `Host`.
  */
 export class NatsHost implements Host {
+  readonly wire: NatsTransport;
+  /** Runs before the connection closes. */
+  cleanUp: (() => Promise<void>) | undefined;
   readonly #cluster: string;
-  readonly #wire: NatsTransport;
   readonly #processes: Host | undefined;
   readonly #nodes = new Map<EndpointId, NodeCallbacks>();
   readonly #cuts = new Set<PartitionCuts>();
@@ -40,8 +42,8 @@ export class NatsHost implements Host {
   private constructor(wire: NatsTransport, cluster: string, processes?: Host) {
     this.#cluster = cluster;
     this.#processes = processes;
-    this.#wire = wire;
-    this.#wire.listen(`${getAnyNodeSubject(cluster)}.*`, (line) => {
+    this.wire = wire;
+    this.wire.listen(`${getAnyNodeSubject(cluster)}.*`, (line) => {
       this.#handleMessage(line as Message);
     });
   }
@@ -68,7 +70,7 @@ export class NatsHost implements Host {
   /** Returns the IDs that a running process holds. */
   async findRunningNodes(ids: readonly EndpointId[]): Promise<EndpointId[]> {
     const claims = await Promise.all(
-      ids.map((id) => requestNodeLock(this.#wire.connection, this.#wire.getSubject(id))),
+      ids.map((id) => requestNodeLock(this.wire.connection, this.wire.getSubject(id))),
     );
     return ids.filter((_, index) => typeof claims[index] === 'object');
   }
@@ -97,8 +99,9 @@ export class NatsHost implements Host {
     };
   }
 
-  close(): Promise<void> {
-    return this.#wire.close();
+  async close(): Promise<void> {
+    await this.cleanUp?.();
+    await this.wire.close();
   }
 
   /**
@@ -121,15 +124,15 @@ export class NatsHost implements Host {
    * NATS.
    */
   #deliver(dest: EndpointId, src: EndpointId, body: Body): void {
-    if (isClient(src)) this.#wire.send({ src: this.#clientIdPrefix + src, dest, body });
-    else if (isService(src)) this.#wire.send({ src, dest, body });
+    if (isClient(src)) this.wire.send({ src: this.#clientIdPrefix + src, dest, body });
+    else if (isService(src)) this.wire.send({ src, dest, body });
   }
 
   async #awaitNode(id: EndpointId, { onFailure }: NodeCallbacks): Promise<void> {
-    const subject = this.#wire.getSubject(id);
+    const subject = this.wire.getSubject(id);
     const deadline = performance.now() + CONNECT_TIMEOUT_MS;
     while (this.#nodes.has(id) && performance.now() < deadline) {
-      const claim = await requestNodeLock(this.#wire.connection, subject);
+      const claim = await requestNodeLock(this.wire.connection, subject);
       if (typeof claim === 'object') return this.#publishPartitions();
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
@@ -143,8 +146,8 @@ export class NatsHost implements Host {
   #publishPartitions(): void {
     for (const id of this.#nodes.keys()) {
       const blockedPeers = [...this.#cuts].flatMap((cuts) => cuts[id] ?? []);
-      this.#wire.publish(
-        getPartitionSubject(this.#wire.getSubject(id)),
+      this.wire.publish(
+        getPartitionSubject(this.wire.getSubject(id)),
         JSON.stringify(blockedPeers),
       );
     }

@@ -66,7 +66,7 @@ export const listCopyNames = (subjects: readonly string[]): string[] =>
 export const countReserve = ({ counts }: StreamState): number => counts.reserve ?? 0;
 
 /** A stream's name has at most 255 characters. */
-function getStreamName(cluster: string): string {
+export function getStreamName(cluster: string): string {
   if (cluster.length <= 200) return NAME_PREFIX + cluster;
   return `${NAME_PREFIX}${cluster.slice(0, 150)}-${createHash('sha256').update(cluster).digest('hex')}`;
 }
@@ -289,6 +289,8 @@ export class JetStream {
   }
 
   async #get(query: object): Promise<StoredMessage | undefined> {
+    // The stream would carry entries across a test's partition.
+    if (this.#wire.partitions.isCut) await this.#wire.partitions.waitUntilHealed();
     const { error, message } = await this.#call<GetResponse>('MSG.GET', query);
     if (error?.err_code === NO_MESSAGE) return undefined;
     if (error) throw new Error(error.description);

@@ -1,11 +1,13 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { connect } from '@nats-io/transport-node';
 import { describeOnNats, NatsServer } from '../../../support/nats/nats-server.ts';
 import { ServiceProcess } from '../../../support/nats/service-process.ts';
 import { createCommandLine } from '../../../support/processes/command-line.ts';
 import { createCliRunner } from '../../../support/processes/cli-runner.ts';
 import { isThorough } from '../../../support/runs.ts';
+import { waitUntil } from '../../../support/wait-until.ts';
 
 const bin = (name: string) => join(import.meta.dirname, '../../../../bin', name);
 
@@ -58,6 +60,25 @@ describeOnNats('maelstate test --nats', () => {
     } finally {
       await Promise.all(nodes.map((node) => node.end()));
     }
+  });
+
+  test("gives gossip nodes their own stream, which doesn't bridge a partition", async () => {
+    const connection = await connect({ servers: server.url });
+    const inspect = async () =>
+      (await connection.request('$JS.API.STREAM.INFO.maelstate-cut')).json<any>().state;
+    const faults = '--nemesis partition --nemesis-interval 100 --seed 1';
+    const load = '--node-count 2 --time-limit 8 --rate 20 --quiet-time 3';
+    const run = startTest('broadcast', 'cut', `--bin ${bin('broadcast')} ${load} ${faults}`);
+    await waitUntil(async () => (await inspect())?.messages > 0, 'the stream has a write');
+    const { stdout } = await run.end;
+    const state = await inspect();
+    await connection.close();
+    expect(stdout).toMatch(/^VALID/m);
+    // A node reads the stream every 5 s.
+    expect(Number(/(\d+) ms \(max\)/.exec(/staleness.*/.exec(stdout)![0])![1])).toBeGreaterThan(
+      6000,
+    );
+    expect(state).toBeUndefined();
   });
 
   if (isThorough) {
