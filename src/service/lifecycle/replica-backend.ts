@@ -8,6 +8,7 @@ import { NatsTransport } from '../../transport/nats/nats-transport.ts';
 import { NodeLock } from '../../transport/nats/node-lock.ts';
 import { joinQueueGroup, subscribeNode } from '../../transport/nats/subscribe-node.ts';
 import type { ServiceDefinition } from '../common/service-definition.ts';
+import type { GossipObserver } from '../nats/gossip-problems.ts';
 import { logClusterEvents } from '../nats/log-cluster-events.ts';
 import { type NodeReport, serveNodeReports } from '../nats/node-report.ts';
 import { waitForNats } from '../nats/wait-for-nats.ts';
@@ -34,8 +35,6 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   protected wire: NatsTransport | undefined;
   /** Set from `start` on. */
   protected node: InProcessNode | undefined;
-  /** Why every other node of a gossip cluster rejects this node's messages, while that lasts. */
-  protected refusal: string | undefined;
   /** Unset without NATS, and for a generated ID. */
   #lock: NodeLock | undefined;
   /** Types of one-way messages, which get no reply even if they have a `msg_id`. */
@@ -96,8 +95,13 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
       return `${actors ?? program.name}: ${name} ${readiness}`;
     };
     const getReport = () => (hasStopped() ? undefined : report());
-    const setRefusal = (text: string | undefined) => void (this.refusal = text);
-    void logClusterEvents(this.wire, getReport, options.log, formatReadyMessage, setRefusal);
+    void logClusterEvents(
+      this.wire,
+      getReport,
+      options.log,
+      formatReadyMessage,
+      this.createObserver?.(),
+    );
   }
 
   /** @param call Set for a call of the application, which has no timeout and is never dropped. */
@@ -146,6 +150,8 @@ export abstract class ReplicaBackend<Definition extends ServiceDefinition, Optio
   protected joinQueueGroup(): (() => void) | undefined {
     return this.wire && joinQueueGroup(this.wire, this.context.id, this.#receive);
   }
+
+  protected createObserver?(): GossipObserver;
 
   protected onNodeStopped?(): void;
 

@@ -9,6 +9,9 @@ export const APPEND_INTERVAL_MS = 250;
 /** How often the hub reads the stream. A follower does so only while the stream may lack entries, and then appends what the hub has failed to append. */
 export const READ_INTERVAL_MS = 5000;
 
+/** How often a follower checks for overdue erasures while the stream has all of its entries. */
+const RESTING_INTERVAL_MS = 60_000;
+
 /** The first delay after a failure. It doubles up to `READ_INTERVAL_MS`. */
 export const RETRY_MS = 500;
 
@@ -25,7 +28,9 @@ export interface StreamSteps {
   /** Creates the stream first, if that is necessary. */
   read(): Promise<void>;
   write(): Promise<void>;
-  /** Resolves when this process is the hub, and has entries that it hasn't appended. */
+  /** Whether this process is a follower, and the stream has all of its entries. */
+  isResting(): boolean;
+  /** Resolves when the hub, or a follower that was resting, has entries that may not be in the stream. */
   waitForEntries(signal: AbortSignal): Promise<void>;
 }
 
@@ -66,7 +71,9 @@ export const streamMachine = setup({
   delays: {
     appendInterval: APPEND_INTERVAL_MS,
     readInterval: ({ context }) =>
-      Math.max(0, context.readAt + READ_INTERVAL_MS - performance.now()),
+      context.steps.isResting()
+        ? RESTING_INTERVAL_MS
+        : Math.max(0, context.readAt + READ_INTERVAL_MS - performance.now()),
     retryDelay: ({ context: { problem, failures } }) =>
       problem instanceof NoJetStreamError
         ? UNAVAILABLE_RETRY_MS

@@ -69,6 +69,7 @@ export class StreamSync {
       { ...options, isShuttingDown: this.#isWindingDown },
       reader,
     ));
+    const isResting = () => reader.view !== undefined && !isHub() && writer.countMissing() === 0;
     this.#actor = createActor(streamMachine, {
       clock: realClock,
       input: {
@@ -79,11 +80,14 @@ export class StreamSync {
           this.#isLoading && classify(problem) !== 'failure' ? true : this.#isOptional,
         read: () => this.#read(),
         write: () => this.#write(),
-        waitForEntries: (signal) =>
-          progress.waitFor(
-            () => reader.view !== undefined && isHub() && writer.countMissing() > 0,
+        isResting,
+        waitForEntries(signal) {
+          const wasResting = isResting();
+          return progress.waitFor(
+            () => reader.view !== undefined && (wasResting || isHub()) && writer.countMissing() > 0,
             signal,
-          ),
+          );
+        },
       },
     });
   }
