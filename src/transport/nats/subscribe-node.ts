@@ -21,7 +21,9 @@ export function subscribeNode(
 ): void {
   const [subject, { partitions }] = [wire.getSubject(nodeId), wire];
   if (process.env[TEST_MODE_VARIABLE])
-    wire.listen(getPartitionSubject(subject), (ids) => partitions.update(ids as EndpointId[]));
+    wire.listen(getPartitionSubject(subject), (cut) =>
+      partitions.update((cut as { blocked: EndpointId[] }).blocked),
+    );
   wire.listen(subject, (message) => {
     if (!partitions.blocks((message as Message | undefined)?.src ?? '')) onMessage(message);
   });

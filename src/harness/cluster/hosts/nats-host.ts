@@ -4,6 +4,7 @@ import { getPartitionSubject } from '../../../transport/nats/simulated-partition
 import { getAnyNodeSubject } from '../../../transport/nats/subscribe-node.ts';
 import { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { requestNodeLock } from '../../../transport/nats/node-lock.ts';
+import { errorCodes } from '../../../node/wire/error-codes.ts';
 import type { Body, EndpointId, Message } from '../../../node/wire/message.ts';
 import { isClient } from '../network/network.ts';
 import { isService } from '../services/services.ts';
@@ -13,6 +14,8 @@ import type { Host, HostedNode, NodeCallbacks } from './host.ts';
 
 /** How long a node may take to connect to NATS. This must be shorter than the `init` timeout. */
 const CONNECT_TIMEOUT_MS = 8000;
+
+const POLL_MS = 20;
 
 /** Identifies a cluster on a NATS server. */
 export interface NatsClusterAddress {
@@ -32,6 +35,8 @@ export class NatsHost implements Host {
   readonly #cluster: string;
   readonly #processes: Host | undefined;
   readonly #nodes = new Map<EndpointId, NodeCallbacks>();
+  /** The nodes that are still loading their data, with the `init` request to repeat. No cut affects them. */
+  readonly #starting = new Map<EndpointId, Omit<Message, 'dest'> | undefined>();
   readonly #cuts = new Set<PartitionCuts>();
   /**
    * A prefix for client IDs that distinguishes this test's clients from other clients of the
@@ -78,6 +83,8 @@ export class NatsHost implements Host {
   launch(id: EndpointId, callbacks: NodeCallbacks): HostedNode {
     const process = this.#processes?.launch(id, callbacks);
     this.#nodes.set(id, callbacks);
+    this.#starting.set(id, undefined);
+    this.#publishPartitions();
     const connected = this.#awaitNode(id, callbacks);
     return {
       deliver: (src, body) => void connected.then(() => this.#deliver(id, src, body)),
@@ -112,6 +119,13 @@ export class NatsHost implements Host {
     if (!node) return; // The sender is not a running node of this test.
     const isToTestClient = dest.startsWith(this.#clientIdPrefix);
     if (!isToTestClient && !this.#nodes.has(dest) && !isService(dest)) return;
+    const init = this.#starting.get(src);
+    if (init && dest === this.#clientIdPrefix + init.src) {
+      if (body['code'] === errorCodes['temporarily-unavailable'])
+        return void setTimeout(() => this.#deliver(src, init.src, init.body), POLL_MS);
+      this.#starting.delete(src);
+      this.#publishPartitions();
+    }
     node.onMessage({
       src,
       dest: isToTestClient ? dest.slice(this.#clientIdPrefix.length) : dest,
@@ -124,6 +138,7 @@ export class NatsHost implements Host {
    * NATS.
    */
   #deliver(dest: EndpointId, src: EndpointId, body: Body): void {
+    if (body.type === 'init') this.#starting.set(dest, { src, body });
     if (isClient(src)) this.wire.send({ src: this.#clientIdPrefix + src, dest, body });
     else if (isService(src)) this.wire.send({ src, dest, body });
   }
@@ -133,8 +148,8 @@ export class NatsHost implements Host {
     const deadline = performance.now() + CONNECT_TIMEOUT_MS;
     while (this.#nodes.has(id) && performance.now() < deadline) {
       const claim = await requestNodeLock(this.wire.connection, subject);
-      if (typeof claim === 'object') return this.#publishPartitions();
-      await new Promise((resolve) => setTimeout(resolve, 20));
+      if (typeof claim === 'object') return;
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
     if (!this.#nodes.has(id)) return;
     const description = `is not connected to NATS as a member of cluster "${this.#cluster}"`;
@@ -145,11 +160,10 @@ export class NatsHost implements Host {
   /** Sends each node the list of peers whose messages it must drop. */
   #publishPartitions(): void {
     for (const id of this.#nodes.keys()) {
-      const blockedPeers = [...this.#cuts].flatMap((cuts) => cuts[id] ?? []);
-      this.wire.publish(
-        getPartitionSubject(this.wire.getSubject(id)),
-        JSON.stringify(blockedPeers),
-      );
+      const blocked = [...this.#cuts]
+        .flatMap((cuts) => cuts[id] ?? [])
+        .filter((peer) => !this.#starting.has(peer) && !this.#starting.has(id));
+      this.wire.publish(getPartitionSubject(this.wire.getSubject(id)), JSON.stringify({ blocked }));
     }
   }
 }
