@@ -128,6 +128,88 @@ test('a graceful stop records the last write of a state that is too large to dig
   }
 });
 
+describe('a state with class instances', () => {
+  class Link {
+    next: Link | null;
+    constructor(next: Link | null) {
+      this.next = next;
+    }
+  }
+  const build = (length: number) =>
+    Array.from({ length }).reduce<Link | null>((next) => new Link(next), null);
+  const count = (link: Link | null) => {
+    let length = 0;
+    for (; link; link = link.next) length++;
+    return length;
+  };
+
+  test('is compacted even if they form a long chain', () => {
+    const put = (link: Link) => new Link(link);
+    const service = defineStore(build(20_000), put, { save: count, restore: build as never });
+    const store = startStore(service, { compacts: true });
+    store.put(30);
+    expect([store.hasSnapshot(), store.findLines('took no snapshot')]).toEqual([true, []]);
+  });
+
+  function countSaves(padding: string) {
+    const saves = { count: 0 };
+    const save = (link: any) => (saves.count++, `${count(link)} ${padding}`);
+    const restore = (text: any) => build(Number.parseInt(text));
+    const store = startStore(defineStore(build(1), (link) => new Link(link), { save, restore }));
+    store.put(30);
+    return { saves, store };
+  }
+
+  test('is not saved for each write if `save` returns a long string', () => {
+    expect(countSaves('x'.repeat(2_000_000)).saves.count).toBeLessThan(5);
+  });
+
+  test('is not saved for each stored digest at a restart', () => {
+    const { saves, store } = countSaves('');
+    saves.count = 0;
+    store.restart();
+    expect(count(store.getState())).toBe(31);
+    expect(saves.count).toBeLessThan(10);
+  });
+});
+
+test('a write to a large map has a digest, even if the one before it covered the whole state', () => {
+  const initial = VersionedMap.of(Array.from({ length: 20_000 }, (_, key) => [`${key}`, 0]));
+  const define = (value: number) => defineStore(initial, (map, key) => map.set(key, value));
+  const store = startStore(define(1));
+  store.put(1);
+  store.restart(define(2));
+  expect(store.findLines(REFUSAL)).toHaveLength(1);
+});
+
+test('a node checks its snapshot for a follower once, even if it loses its term and applies more writes', () => {
+  let checks = 0;
+  const define = (id: string) =>
+    defineStore({ count: 0 }, ({ count }) => ({ count: count + 1 }), {
+      save: ({ count }: any) => count,
+      restore: (count) => ((checks += Number(id === 'n0')), { count }),
+    });
+  const scenario = new RaftScenario((id) =>
+    parseNodeArguments(define(id), ['--kept-entries', '10']),
+  );
+  const play = (...steps: string[]) => steps.flatMap((step) => scenario.step(step));
+  const write = ['tell n0 {"type":"put","key":"a"}', 'settle'];
+  play('start 3 disks', ...advanceAll(100), 'cut n2');
+  while (scenario.stateOf('n0')!.persistent.log.base === 0) play(...write);
+  checks = 0;
+  play('heal n2');
+  play('pass n0 100', 'deliver n0 n2', 'sync n2', 'deliver n2 n0');
+  expect(checks).toBe(1);
+  const { currentTerm } = scenario.stateOf('n0')!.persistent;
+  play('drop', 'cut n2', 'settle', ...write, 'cut n1');
+  for (let round = 0; round < 15; round++) play(...advanceAll(100));
+  play('heal n1', 'pass n0 600', 'settle');
+  expect(scenario.stateOf('n0')!.persistent.currentTerm).toBeGreaterThan(currentTerm);
+  play('heal n2', ...advanceAll(100), ...advanceAll(100), ...advanceAll(100));
+  expect(checks).toBe(1);
+  expect(scenario.stateOf('n2')!.applied.state).toEqual(scenario.stateOf('n0')!.applied.state);
+});
+
 describe('an incomplete `save`', () => {
   class Account {
     count: number;

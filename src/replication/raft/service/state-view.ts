@@ -101,9 +101,13 @@ class ViewTraps implements ProxyHandler<object> {
     return (...args: unknown[]) => views.get(value.apply(source, args.map(toArgument)));
   }
 
-  set(_: object, key: string | symbol, value: any): boolean {
+  set(_: object, key: string | symbol, value: any, receiver: object): boolean {
     const isSame = key in this.#source && Object.is(this.#source[key], value?.[SOURCE] ?? value);
-    return isSame || Reflect.set(this.#source, key, value) || this.#reject(key);
+    return isSame || Reflect.set(this.#source, key, value, receiver) || this.#reject(key);
+  }
+
+  defineProperty(_: object, key: string | symbol, descriptor: PropertyDescriptor): boolean {
+    return Reflect.defineProperty(this.#source, key, descriptor);
   }
 
   deleteProperty(_: object, key: string | symbol): boolean {

@@ -84,6 +84,10 @@ test.each<[string, (state: any) => unknown]>([
     'copies the state only if it is frozen',
     (state) => ((Object.isFrozen(state) ? { ...state } : state).count = 1),
   ],
+  [
+    'adds a property to an object that inherits from the state',
+    (state) => (Object.create(state.items).count = 1),
+  ],
   ['clones the state', (state) => structuredClone(state).items.push('a')],
   ['compares the state with a constant', (state) => Number(state === EMPTY)],
 ])('a handler that %s succeeds', async (_, getValue) => {

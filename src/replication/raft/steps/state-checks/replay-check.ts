@@ -19,6 +19,8 @@ type Step = { state: RaftState; service: ReplicatedService };
 
 /** A digest waits until the entries since the last one pay for the values that it visits. */
 const VALUES_PER_ENTRY = 20;
+/** Hashing this many characters takes as long as visiting a value. */
+const CHARACTERS_PER_VALUE = 100;
 
 /**
  * Adds a digest of the entries applied since the last digest to the step's record.
@@ -39,6 +41,12 @@ export function recordDigest(step: Step, extraValues: number): void {
   step.state.persistent = { ...step.state.persistent, digest };
 }
 
+/** Returns the digests to verify, by index. A digest of the whole state makes the one before it needless. */
+export function selectDigests(digests: readonly ReplayDigest[]): Map<number, ReplayDigest> {
+  const needed = digests.filter(({ isSaved }, at) => !(isSaved && digests[at + 1]?.isSaved));
+  return new Map(needed.map((digest) => [digest.index, digest]));
+}
+
 /** @throws Error if the entry that was just applied gave another state than before the restart. */
 export function verifyDigest(step: Step, digest: ReplayDigest): void {
   const { index, from, value } = digest;
@@ -48,7 +56,8 @@ export function verifyDigest(step: Step, digest: ReplayDigest): void {
   throw createOperatorError(
     `Replaying the log up to index ${index} gives another state than the one that was acknowledged. The stored data is unchanged. ` +
       'If you edited a handler, `initial`, or `save`, increase `version`, and set `previous` to the unedited definition. ' +
-      'If a handler uses random numbers, a clock, or I/O, pass those values in the request instead. To accept the replayed state, pass this log to --restore.',
+      'If a handler uses random numbers, a clock, or I/O, pass those values in the request instead. ' +
+      'If `save` returns a cache, omit it. To accept the replayed state, pass this log to --restore.',
   );
 }
 
@@ -63,11 +72,12 @@ function advanceDigest(step: Step, { from, isSaved }: Partial<ReplayDigest>): nu
   if (sum && read!.state !== state) step.state.size = { ...size, read: { state, sum } };
   const after = isSaved ? step.service.save(state) : state;
   const { state: base, total } = disk.digested;
-  const { digest, members } =
+  const { digest, members, unchanged, length } =
     sum && total !== undefined && from !== undefined
-      ? { digest: (sum.digest - total) | 0, members: unread.members }
+      ? { ...unread, digest: (sum.digest - total) | 0 }
       : computeStateDiff(from === undefined ? pickEmptyMaps(after) : base, after);
-  updateDisk(step.state, { digested: { index, state, total: sum?.digest, cost: members } });
+  const cost = isSaved ? members + length / CHARACTERS_PER_VALUE : unchanged;
+  updateDisk(step.state, { digested: { index, state, total: sum?.digest, cost } });
   return digest;
 }
 
