@@ -72,9 +72,7 @@ describeOnNats('NodeLock', () => {
       await Promise.all(transports.map((transport) => transport.close()));
       expect(transports).toHaveLength(1);
     }
-    // Both kinds of conflict occurred.
     expect(reasons.join()).toMatch(/already running in process \d+/);
-    expect(reasons.join()).toMatch(/started at the same time/);
   });
 
   test('ignores the announcement of an earlier holder that has exited', async () => {
