@@ -56,6 +56,11 @@ describe.each(['run', 'debug'])('in a %s bundle, each instance has its own', (mo
     ['growingSet', 1, `${IMPORT_ENGINE} const value = growingSet;`],
     ['counter', 1, `${IMPORT_ENGINE} import { counter as value } from 'maelstate/gossip';`],
     ['view', 1, `${IMPORT_ENGINE} import { view as value } from 'maelstate/gossip';`],
+    ...['linKv', 'seqKv', 'lwwKv', 'linTso'].map((name): [string, number, string] => [
+      name,
+      1,
+      `${IMPORT_ENGINE} import { ${name} as value } from 'maelstate';`,
+    ]),
     ['files before the engine', 1, `import { value } from './state.ts'; ${IMPORT_ENGINE}`],
     [
       'machines',

@@ -8,8 +8,6 @@ import { type Bundle, bundleForNodeJs, createBuiltinModulesPlugin, ENTRY_ID } fr
 
 const getOwnPath = (name: string) => join(packageFolder, `dist/for-bundles/${name}.js`);
 
-const GOSSIP_ENGINE = getOwnPath('gossip');
-
 /** The entry points of maelstate that lead to no module variable that affects a node. Raft has some. */
 const SHARED_ENTRY_POINTS = ['index', 'fast', 'gossip', 'handover'].map(getOwnPath);
 
@@ -30,13 +28,35 @@ const STATELESS_XSTATE_EXPORTS = new Set(
   not or raise sendParent sendTo setup spawnChild stateIn stopChild toPromise waitFor`.split(/\s+/),
 );
 
-/** Stands for `maelstate/gossip`. It copies the plain objects, which a module can change in place. */
-const EXPORTS_ID = '\0maelstate/gossip';
-const EXPORTS_SOURCE = `import * as engine from ${JSON.stringify(GOSSIP_ENGINE)};
-export * from ${JSON.stringify(GOSSIP_ENGINE)};
-export const counter = /* @__PURE__ */ Object.assign({}, engine.counter);
-export const growingSet = /* @__PURE__ */ Object.assign({}, engine.growingSet);
-export const view = /* @__PURE__ */ Object.assign({}, engine.view);`;
+/** Generates a module that has the exports of an entry point, with its own copies of some. */
+function generateStandIn(entryPoint: string, copies: Record<string, string>): string {
+  const path = JSON.stringify(getOwnPath(entryPoint));
+  const lines = Object.entries(copies).map(
+    ([name, copy]) => `export const ${name} = /* @__PURE__ */ (() => ${copy})();`,
+  );
+  return [`import * as shared from ${path};`, `export * from ${path};`, ...lines].join('\n');
+}
+
+/** The modules that stand for entry points. They copy the objects that a module can change in place. */
+const STAND_INS = new Map([
+  [
+    '\0maelstate',
+    generateStandIn('index', {
+      linKv: "new shared.linKv.constructor('lin-kv')",
+      seqKv: "new shared.seqKv.constructor('seq-kv')",
+      lwwKv: "new shared.lwwKv.constructor('lww-kv')",
+      linTso: '({ ...shared.linTso })',
+    }),
+  ],
+  [
+    '\0maelstate/gossip',
+    generateStandIn('gossip', {
+      counter: '({ ...shared.counter })',
+      growingSet: '({ ...shared.growingSet })',
+      view: '({ ...shared.view })',
+    }),
+  ],
+]);
 
 /** Opens the function around the user's code. */
 const USER_CODE_START = '(function __maelstateLoad() {';
@@ -60,16 +80,16 @@ export interface KeptLibraries {
  * @param kept replaces the libraries' code. The bundle is then valid only if `hasSharedLibraries`.
  */
 export function shareLibraries(kept?: KeptLibraries): Plugin {
-  const sources = new Map([[EXPORTS_ID, EXPORTS_SOURCE]]);
+  const sources = new Map(STAND_INS);
   for (const [id, exports] of Object.entries(kept?.exports ?? {})) {
     const names = Object.keys(exports).join(', ');
     sources.set(id, `export const { ${names} } = __installed.libraries[${JSON.stringify(id)}];`);
   }
   return {
     name: 'share-libraries',
-    resolveId: { filter: { id: /^maelstate\/gossip$/ }, handler: () => EXPORTS_ID },
+    resolveId: { filter: { id: /^maelstate(\/gossip)?$/ }, handler: (id) => `\0${id}` },
     load: {
-      filter: { id: kept ? /./ : new RegExp(`^${EXPORTS_ID}$`) },
+      filter: { id: kept ? /./ : new RegExp(`^(${[...STAND_INS.keys()].join('|')})$`) },
       handler: (id) => sources.get(id),
     },
     renderChunk(code, { moduleIds, modules }) {
