@@ -60,6 +60,8 @@ export interface SimulatedTest extends GivenOptions, NodeUnderTest {
 export interface SimulatedChallenge extends Omit<SimulatedTest, 'workload'> {
   /** The challenge's ID, such as `3d`. The test is valid only if it meets the challenge's targets. */
   challenge: string;
+  /** The challenge sets the workload. */
+  workload?: never;
 }
 
 /** Options whose `node` can also be the URL of the node's file. */
@@ -129,7 +131,7 @@ export let simulate: {
 ): Promise<SimulatedOutcome> => {
   if (isUrl(test) || toNodeDefinition(test))
     throw new UsageError("simulate() takes one object, as in simulate({ node, challenge: '3d' }).");
-  const given: WithAnyNode<Partial<SimulatedTest & SimulatedChallenge>> = test;
+  const given: WithAnyNode<Partial<SimulatedTest> & { challenge?: string }> = test;
   const { node, options: nodeOptions, strict, coverage, challenge: id, ...overrides } = given;
   rejectUnknownOptions(overrides);
   const challenge = id === undefined ? undefined : findChallenge(id);

@@ -3,6 +3,9 @@ import { simulate, type SimulatedTest } from 'maelstate/testing';
 
 export const annotated: typeof simulate = (test: SimulatedTest) => simulate({ seed: 2, ...test });
 
+export const inferred: typeof simulate = (test) =>
+  simulate({ seed: test.workload === 'echo' ? 1 : 2, ...test });
+
 export const forwarding = (...args: Parameters<typeof simulate>) => simulate(...args);
 
 void simulate({ node: new URL('file:///echo.ts'), workload: 'echo' });
