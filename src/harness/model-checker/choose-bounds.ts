@@ -48,7 +48,8 @@ export async function searchWithChosenBounds(
       hasTimers ||= progress.hasTimers;
       return (isLate = now() > deadline);
     });
-    return isLate && result.end === 'stopped' ? undefined : { result, bounds };
+    // A result can be `complete` although its second search was stopped.
+    return isLate && result.end !== 'problem' ? undefined : { result, bounds };
   };
   const full = await searchUntil(defaults, now() + BUDGET_SECONDS);
   if (full) return full;

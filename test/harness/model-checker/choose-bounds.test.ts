@@ -48,3 +48,17 @@ it.each<[string, boolean, Record<string, [number, string]>, string]>([
   );
   expect(`${name(bounds)} ${result.end}`).toBe(expected);
 });
+
+it("searchWithChosenBounds doesn't accept bounds whose second search it stopped", async () => {
+  let now = 0;
+  const { bounds } = await searchWithChosenBounds(
+    DEFAULT_BOUNDS,
+    async ({ nodeCount }, shouldStop) => {
+      if (nodeCount > 2) now += 1000;
+      shouldStop({ hasTimers: false, states: 1, transitions: 1, depth: 1 });
+      return { end: 'complete' } as never;
+    },
+    () => now,
+  );
+  expect(name(bounds)).toBe('2/2/-');
+});
