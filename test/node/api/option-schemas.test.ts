@@ -78,6 +78,19 @@ describe.each([
   });
 });
 
+it.each([
+  ['Zod', z.array(z.number()).default([])],
+  ['Valibot', v.optional(v.array(v.number()), [])],
+  ['TypeBox', Type.Array(Type.Number(), { default: [] })],
+])('parses a list of numbers with a %s schema', (_, delays) => {
+  expect(define({ delays }).parse('--delays', '5,20')).toEqual({ delays: [5, 20] });
+});
+
+it("parses a Boolean whose schema doesn't reveal its type", () => {
+  const { parse } = define({ eager: v.optional(v.boolean()) });
+  expect(parse('--eager', 'false')).toEqual({ eager: false });
+});
+
 it('applies the transform of an option once', () => {
   const { parse } = define({
     delay: z

@@ -84,8 +84,10 @@ function parseCandidates(text: string, { type, title, items }: OptionSchema): un
     const choices = items && getChoices(items);
     const list = [...new Set(text.split(',').map((item) => normalizeChoice(item, choices)))];
     // `none` means an empty list, unless the schema accepts it as an item.
-    return text.trim().toLowerCase() === 'none' ? [list, []] : [list];
+    if (text.trim().toLowerCase() === 'none') return [list, []];
+    return [list, list.map((item) => parseNumberArgument(item, title, false) ?? item)];
   }
+  if (type === undefined && /^(true|false)$/.test(text)) return [text, text === 'true'];
   const number =
     type === 'string' ? undefined : parseNumberArgument(text, title, type === 'integer');
   return number === undefined ? [text] : [number, text];
