@@ -28,31 +28,46 @@ const LISTENER_SOURCE = `
   }
 `;
 
+/** After a `breakOnSigint` script, Node.js ignores the process's listeners until they are added again. */
+function restoreSigintListeners(): void {
+  const listeners = process.rawListeners('SIGINT') as (() => void)[];
+  process.removeAllListeners('SIGINT');
+  for (const listener of listeners) process.on('SIGINT', listener);
+}
+
 /**
  * Detects Ctrl-C while the main thread is busy. Poll `isPressed` regularly, or Ctrl-C kills the
  * process.
  */
 export class CtrlC {
   readonly #state = new Int32Array(new SharedArrayBuffer(8));
+  readonly #listener = new Worker(LISTENER_SOURCE, { eval: true, workerData: this.#state });
+  readonly #exited = new Promise((resolve) => this.#listener.once('exit', resolve));
 
   /** Starts the listener thread, and resolves when it is ready. */
   static async watch(): Promise<CtrlC> {
     const ctrlC = new CtrlC();
-    const listener = new Worker(LISTENER_SOURCE, { eval: true, workerData: ctrlC.#state });
-    await once(listener, 'message');
-    listener.unref();
+    await once(ctrlC.#listener, 'message');
+    ctrlC.#listener.unref();
     return ctrlC;
   }
 
   /** Whether Ctrl-C was pressed. The caller should end soon after. */
   get isPressed(): boolean {
     const isPressed = Atomics.load(this.#state, PRESSED) === 1;
-    if (isPressed) this.end();
+    if (isPressed) this.#acknowledge();
     return isPressed;
   }
 
-  /** Stops listening. After this, Ctrl-C has its default behavior. */
-  end(): void {
+  /** Stops listening, and resolves when Ctrl-C has its previous behavior. */
+  async end(): Promise<void> {
+    this.#acknowledge();
+    this.#listener.ref();
+    await this.#exited;
+    restoreSigintListeners();
+  }
+
+  #acknowledge(): void {
     Atomics.store(this.#state, ACKNOWLEDGED, 1);
     Atomics.notify(this.#state, ACKNOWLEDGED);
   }
@@ -74,6 +89,6 @@ export async function runWithCtrlC<T>(run: (signal: AbortSignal) => Promise<T>):
     return await run(controller.signal);
   } finally {
     clearInterval(poll);
-    ctrlC.end();
+    await ctrlC.end();
   }
 }

@@ -56,12 +56,13 @@ export function planChallenge(
   { seed, ...overrides }: Partial<GivenOptions>,
   { simulate = false, testCount = 1 }: { simulate?: boolean; testCount?: number },
 ): ChallengePlan {
-  const repetitions = Array.from({ length: testCount }, (_, index) =>
-    listChallengeOptions(challenge, {
-      ...overrides,
-      ...(seed !== undefined && { seed: getSeedForRun(seed, index) }),
-    }),
-  );
+  const repetitions = Array.from({ length: testCount }, (_, index) => {
+    if (seed === undefined) return listChallengeOptions(challenge, overrides);
+    if (index === 0) return listChallengeOptions(challenge, { ...overrides, seed });
+    // The user chose only the first seed, so skip a later one whose partitions test nothing.
+    const getSeed = (attempt: number) => getSeedForRun(seed, index + attempt * testCount);
+    return listChallengeOptions(challenge, overrides, getSeed);
+  });
   return { challenge, node, isSimulated: simulate, overrides, repetitions };
 }
 
@@ -73,11 +74,19 @@ export function readPreviousAttempt(plan: ChallengePlan): Attempt | undefined {
   return isComparable(plan) ? readAttempts(DEFAULT_STORE)[plan.challenge.id] : undefined;
 }
 
+/** What differs between the runs of one plan. */
+interface ChallengeRound {
+  previous?: Partial<Figures> | undefined;
+  loader?: NodeLoader;
+  /** Skips the remaining tests. */
+  signal?: AbortSignal;
+}
+
 /** Runs a challenge's tests with each seed until one fails, and records the attempt. */
 export async function runChallenge(
   plan: ChallengePlan,
   displayOptions: TestDisplayOptions,
-  { previous, loader }: { previous?: Partial<Figures> | undefined; loader?: NodeLoader } = {},
+  { previous, loader, signal }: ChallengeRound = {},
 ): Promise<ChallengeResult> {
   const { challenge, node, isSimulated, overrides, repetitions } = plan;
   if (overrides.noHeal && challenge.bounds) {
@@ -94,7 +103,7 @@ export async function runChallenge(
         const prepared = await prepareTest(options, node, isSimulated, loader);
         const test = await performTest(prepared, { ...displayOptions, challenge: challenge.id });
         tests.push(test);
-        if (isInterrupted(test)) return { word: 'stopped', details: [], tests };
+        if (isInterrupted(test) || signal?.aborted) return { word: 'stopped', details: [], tests };
       }
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;

@@ -89,7 +89,7 @@ it('challenge --watch compares each edit with the last, and repeats the history 
       warm.push({ source, folder: await edit('lib/settings.ts', source) });
     expect(text).toMatch(/^VALID[^]*messages per operation: .*; previous run: /);
     child.kill('SIGINT');
-    await end;
+    expect(await end).toMatchObject({ status: 0 });
 
     expect(existsSync(join(warm[1]!.folder, 'report.html'))).toBe(false);
     expect(await run('report', 'loop')).toMatchObject({ status: 0 });
