@@ -43,9 +43,11 @@ let exitsAfterWrite = false;
 process.once('SIGTERM', () => (skipsClose ? (exitsAfterWrite = true) : service.close()));
 try {
   for (let count = 0; ; count++) {
-    await service.put({ key: `${name}/${count}` });
+    const written = service.put({ key: `${name}/${count}` });
+    const isLast = exitsAfterWrite;
+    if (!isLast) await written;
     print(`put ${name}/${count}`);
-    if (exitsAfterWrite) process.exit();
+    if (isLast) process.exit();
     if (deletes && count % 4 === 3) await deleteKey(count);
     await delay(10);
   }

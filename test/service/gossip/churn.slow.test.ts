@@ -51,7 +51,7 @@ describeOnNats('a gossip service without disks', () => {
     300_000,
   );
 
-  test('the oracle finds the writes that a process loses if it exits without close()', async () => {
+  test('the oracle finds the write that a process loses if it exits without waiting for it or for close()', async () => {
     const stop: Step = { type: 'stop', target: 1, waitMs: 0 };
     const { problems } = await Churn.run({
       isOpen: true,

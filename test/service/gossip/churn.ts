@@ -110,9 +110,8 @@ export class Churn {
     const settled = [...first].filter((key) => others.every((keys) => keys.has(key)));
     const { isOpen, staleness, skipsClose = false } = this.#scenario;
     const name = `p${this.#all.length}`;
-    // The oracle can't see into a stream. In test mode, no copy saves a write from the injected bug.
-    const env = skipsClose ? { MAELSTATE_TEST: '1' } : {};
-    const location = { nats: this.#server.url, cluster: 'churn', id, jetstream: false, env };
+    // The oracle can't see into a stream.
+    const location = { nats: this.#server.url, cluster: 'churn', id, jetstream: false };
     const nodes = isOpen ? 'auto' : IDS;
     const app = await AppProcess.start({ name, ...location, nodes, staleness, skipsClose });
     this.#all.push(app);

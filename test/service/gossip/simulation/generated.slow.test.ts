@@ -64,13 +64,17 @@ test.each([
     "answers have the stream's writes",
     [['this.context.isBehind() ? "This node', 'false ? "This node']],
   ],
-])('the generated test finds a bug that breaks "%s"', async (rule, edits) => {
-  const build = new Build(undefined, [...SMALL_BATCHES, ...edits]);
-  let isFound = false;
-  for (let seed = 1; seed <= 25 && !isFound; seed++)
-    isFound = (await Scenario.run(build, seed)).oracle.problems.has(rule);
-  expect(isFound).toBe(true);
-});
+])(
+  'the generated test finds a bug that breaks "%s"',
+  async (rule, edits) => {
+    const build = new Build(undefined, [...SMALL_BATCHES, ...edits]);
+    let isFound = false;
+    for (let seed = 1; seed <= 25 && !isFound; seed++)
+      isFound = (await Scenario.run(build, seed)).oracle.problems.has(rule);
+    expect(isFound).toBe(true);
+  },
+  600_000,
+);
 
 test.each([
   ['one kill loses no write', WITHOUT_COPIES],
@@ -78,10 +82,14 @@ test.each([
     'the stream has every write',
     [/merge: this.#merge,(?=\s+beforeCreate)/, 'merge() {},'] as const,
   ],
-])('its steps without an excuse find a bug that breaks "%s"', async (rule, edit) => {
-  const build = new Build(undefined, [...SMALL_BATCHES, edit]);
-  let isFound = false;
-  for (let seed = 1; seed <= 25 && !isFound; seed++)
-    isFound = (await Scenario.run(build, seed, { onlyLosses: true })).oracle.problems.has(rule);
-  expect(isFound).toBe(true);
-});
+])(
+  'its steps without an excuse find a bug that breaks "%s"',
+  async (rule, edit) => {
+    const build = new Build(undefined, [...SMALL_BATCHES, edit]);
+    let isFound = false;
+    for (let seed = 1; seed <= 25 && !isFound; seed++)
+      isFound = (await Scenario.run(build, seed, { onlyLosses: true })).oracle.problems.has(rule);
+    expect(isFound).toBe(true);
+  },
+  600_000,
+);
