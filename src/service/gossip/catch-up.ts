@@ -1,9 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EndpointId } from '../../node/wire/message.ts';
+import { UsageError } from '../../node/wire/usage-error.ts';
 import { CONNECT_TIMEOUT_MS } from '../../transport/nats/connect-to-nats.ts';
 import { raceTasks } from '../common/any-signal.ts';
 import { checkCanJoin } from '../nats/gossip-problems.ts';
-import { type NodeReport, requestNodeReports } from '../nats/node-report.ts';
+import { getReportSubject, type NodeReport, requestNodeReports } from '../nats/node-report.ts';
+import { BUSY_WAIT_MS } from '../nats/peer-reports.ts';
 import { RECONNECT_WAIT_MS } from './connection-machine.ts';
 import type { GossipNode } from './gossip-node.ts';
 import { LOOKUP_INTERVAL_MS, lookUpMembers, routeAround } from './member-lookups.ts';
@@ -45,6 +47,8 @@ export class CatchUp {
   /** For each source, the number of entries that it had when it was first seen as one. */
   readonly #sources = new Map<EndpointId, number>();
   #round = 0;
+  /** The number of requests for reports that NATS has denied since the last report or outage. */
+  #denials = 0;
   #hadSource = false;
   #loading: Promise<void> | undefined;
   /** The result of `loadStream`. */
@@ -128,16 +132,33 @@ export class CatchUp {
         const text = `${id} is waiting for a process of cluster "${wire.cluster}" that has the data, but doesn't send it. It starts when that process responds or disconnects.`;
         log(text, 'warning');
       }
+      if (!wire.isOpen) this.#denials = 0;
+      if (this.#denials * LOOKUP_INTERVAL_MS > BUSY_WAIT_MS) this.#chooseSourceWithoutReports();
       this.#round++;
       this.#sendSources();
       void this.#requestReports();
     }
   }
 
+  /** @throws UsageError if only a report can tell which peer has the data. */
+  #chooseSourceWithoutReports(): void {
+    const { id, wire, membership, getStatus } = this.#node;
+    const peers = getStatus().members.filter((member) => member !== id);
+    if (membership || peers.length > 1)
+      throw new UsageError(
+        `${id} can't tell which peer has the data. Its NATS user needs permission to publish to ${getReportSubject(wire.cluster)}.`,
+      );
+    for (const peer of peers) this.#sources.set(peer, 0);
+  }
+
   /** Calls overlap, so that a slow peer doesn't delay the others. */
   async #requestReports(): Promise<void> {
-    for await (const report of requestNodeReports(this.#node.wire, PEER_WAIT_MS, PEER_WAIT_MS))
+    const { wire } = this.#node;
+    const onDenied = () => void this.#denials++;
+    for await (const report of requestNodeReports(wire, PEER_WAIT_MS, PEER_WAIT_MS, onDenied)) {
+      this.#denials = 0;
       this.#record(report);
+    }
   }
 
   #record(report: NodeReport): void {
