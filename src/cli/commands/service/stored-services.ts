@@ -1,4 +1,8 @@
-import { hasStream, listClusters } from '../../../service/gossip/stream/jetstream.ts';
+import {
+  hasStream,
+  listSubclusters,
+  mayBeInGroup,
+} from '../../../service/gossip/stream/jetstream.ts';
 import { NoJetStreamError } from '../../../service/gossip/stream/jetstream-api.ts';
 import type { NatsTransport } from '../../../transport/nats/nats-transport.ts';
 import { createUnavailableError } from './unavailable.ts';
@@ -12,8 +16,10 @@ export async function findStoredClusters(wire: NatsTransport): Promise<string[]>
   const { cluster } = wire;
   try {
     if (await hasStream(wire, cluster)) return [cluster];
-    const all = (await listClusters(wire)) ?? [];
-    return all.filter((name) => name.startsWith(`${cluster}-`)).toSorted();
+    // If the group exists, none is left out, because a single service can have moved into it.
+    const names = await listSubclusters(wire);
+    for (const name of names) if (await mayBeInGroup(wire, name)) return names;
+    return [];
   } catch (error) {
     if (error instanceof NoJetStreamError) return [];
     throw createUnavailableError(

@@ -31,6 +31,10 @@ const CANNOT_REPLICATE = new Set([10_074, 10_120]);
 
 const NAME_PREFIX = 'maelstate-';
 
+/** The description of a new stream says whose it is, because `app-a` can be a service of the group `app`. */
+export const getDescription = (group: string | undefined): string =>
+  group === undefined ? 'maelstate service' : `maelstate group ${group}`;
+
 /** The stream has rejected a message for lack of room. */
 export class FullError extends Error {}
 
@@ -84,24 +88,37 @@ export const hasStream = (wire: NatsTransport, cluster: string): Promise<boolean
   new JetStream(wire, cluster).inspect().then(Boolean, ignoreDenial);
 
 /**
- * Returns the names of the clusters that have a stream, or `undefined` if this user may not ask.
+ * Returns whether this user can read a cluster's stream, and a service of the group `wire.cluster` may have
+ * created it. The streams of the last release don't say who created them.
  *
  * @throws Error if JetStream doesn't work.
  */
-export async function listClusters(wire: NatsTransport): Promise<string[] | undefined> {
+export async function mayBeInGroup(wire: NatsTransport, cluster: string): Promise<boolean> {
+  const state = await new JetStream(wire, cluster).inspect().catch(ignoreDenial);
+  const { description = '' } = state?.config ?? {};
+  const isKnown =
+    description === getDescription(undefined) || description.startsWith(getDescription(''));
+  return state !== undefined && (!isKnown || description === getDescription(wire.cluster));
+}
+
+/**
+ * Returns the clusters with a stream whose names fit the group `wire.cluster`, or none if this user may not ask.
+ *
+ * @throws Error if JetStream doesn't work.
+ */
+export async function listSubclusters(wire: NatsTransport): Promise<string[]> {
   const [api, names] = [new JetStreamApi(wire), [] as string[]];
   for (;;) {
     const page = await api
       .call<{ streams: string[] | null; total: number }>('STREAM.NAMES', { offset: names.length })
       .catch(ignoreDenial);
-    if (!page) return undefined;
+    if (!page) return [];
     if (page.error) throw new Error(page.error.description);
     names.push(...(page.streams ?? []));
     if (!page.streams?.length || names.length >= page.total) break;
   }
-  return names.flatMap((name) =>
-    name.startsWith(NAME_PREFIX) ? name.slice(NAME_PREFIX.length) : [],
-  );
+  const found = names.filter((name) => name.startsWith(`${NAME_PREFIX}${wire.cluster}-`));
+  return found.map((name) => name.slice(NAME_PREFIX.length)).toSorted();
 }
 
 /**
@@ -154,9 +171,10 @@ export class JetStream {
   /**
    * Makes sure that this user can store data in the stream, and creates the stream if it is missing.
    *
+   * @param group The name of the service's group, if it has one.
    * @throws NoJetStreamError or UsageError if the user can't, or another error if JetStream is down.
    */
-  async prepare(beforeCreate?: () => Promise<void>): Promise<void> {
+  async prepare(group?: string, beforeCreate?: () => Promise<void>): Promise<void> {
     const { error, ...account } = await this.api.call<JetStreamAccount>('INFO');
     if (error) throw new Error(error.description);
     // Only the permission matters. The server rejects these options, which also match no message.
@@ -169,7 +187,7 @@ export class JetStream {
       );
     if (!exists) {
       await beforeCreate?.();
-      await this.#create(account);
+      await this.#create(account, getDescription(group));
     }
     this.#account = account;
   }
@@ -207,8 +225,8 @@ export class JetStream {
   }
 
   /** A full stream rejects new messages, because each message depends on the older ones. */
-  async #create(account: JetStreamAccount): Promise<void> {
-    const config = { name: this.name, subjects: [`${this.#prefix}>`], discard: 'new' };
+  async #create(account: JetStreamAccount, description: string): Promise<void> {
+    const config = { name: this.name, description, subjects: [`${this.#prefix}>`], discard: 'new' };
     // A leaf server's cluster says nothing about the domain of its hub.
     const mayBeClustered = this.#wire.connection.info?.cluster || this.api.domain;
     for (let replicas = mayBeClustered ? REPLICAS : 1; ; replicas = 1) {

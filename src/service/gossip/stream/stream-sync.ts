@@ -34,6 +34,8 @@ interface SyncOptions extends StreamNode {
   progress: ProgressTracker;
   isHub(): boolean;
   log: Log;
+  /** The name of the service's group, if it has one. */
+  group?: string | undefined;
   /** Runs before this process creates the stream. It can throw a `UsageError` to refuse. */
   beforeCreate?: () => Promise<void>;
 }
@@ -206,13 +208,13 @@ export class StreamSync {
     const isCurrent = this.#reader.view && !this.#problem && this.#writer.countMissing() === 0;
     if (isCurrent && !this.#isReadRequested && !this.#options.isHub()) return;
     this.#isReadRequested = false;
-    const { hasDisk, isShuttingDown, beforeCreate } = this.#options;
-    if (!hasDisk && !this.#stream.isPrepared) await this.#stream.prepare(beforeCreate);
+    const { hasDisk, isShuttingDown, group, beforeCreate } = this.#options;
+    if (!hasDisk && !this.#stream.isPrepared) await this.#stream.prepare(group, beforeCreate);
     // The entries of a hub's checkpoint are usually in flight, and a download is expensive.
     const mayWait = this.#hasRead && !isShuttingDown();
     await this.#reader.read(mayWait ? () => delay(RETRY_MS, undefined, { ref: false }) : undefined);
     if (!hasDisk && !this.#reader.view) {
-      await this.#stream.prepare(); // An operator has removed the stream.
+      await this.#stream.prepare(group); // An operator has removed the stream.
       await this.#reader.read();
       if (!this.#reader.view) throw new Error('the stream was removed');
     }
