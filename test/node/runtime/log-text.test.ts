@@ -55,11 +55,17 @@ const httpError = Object.assign(new Error('visible'), { headers: new Headers(hea
 
 it.each<[string, unknown]>([
   ['a nested property', { card: { pin: 'secret', name: 'visible' } }],
-  ['a nested error event', [{ type: 'xstate.error.actor.pay', error: headers }]],
+  [
+    'a nested error event',
+    [{ type: 'xstate.error.actor.pay', error: { ...headers, message: 'visible' } }],
+  ],
   ['a map', new Map(Object.entries(new Account()))],
   ['a class instance', [new Account()]],
   ['a class instance in an error', httpError],
-  ['a URL in an error', Object.assign(new Error('a'), { url: new URL('http://visible/?secret') })],
+  [
+    'a URL in an error',
+    Object.assign(new Error('visible'), { url: new URL('http://host/?secret') }),
+  ],
   [
     'a request in an error',
     new Error('visible', { cause: new Request('http://localhost/?secret') }),
