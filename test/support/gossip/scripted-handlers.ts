@@ -84,7 +84,6 @@ export const endings: Record<string, (change: unknown) => unknown> = {
   '!true': () => true,
   '!Error': () => new Error('returned'),
   '!RpcError': () => new RpcError('abort', 'returned'),
-  '!errorWithChange': (change) => ({ change, reply: new RpcError('precondition-failed', 'no') }),
   '!throw'() {
     throw new Error('thrown');
   },
