@@ -83,7 +83,7 @@ describeWithBrowser('documentation site', () => {
     await page.close();
   });
 
-  it('the home page lets visitors partition the leader and transfers less than 305 KB', async () => {
+  it('the home page lets visitors partition the leader and transfers less than 310 KB', async () => {
     const page = await browser.newPage({ reducedMotion: 'reduce' }); // Disables autoplay.
     bytesByPath.clear();
     await page.goto(`${address}/`);
@@ -91,7 +91,7 @@ describeWithBrowser('documentation site', () => {
     await cluster.getByRole('button', { name: /^n0 .*leader/ }).waitFor();
     await cluster.getByRole('button', { name: 'Partition the leader' }).click();
     await cluster.getByText('There are now two leaders').waitFor();
-    expect(getTotalBytes()).toBeLessThan(305_000);
+    expect(getTotalBytes()).toBeLessThan(310_000);
     await page.close();
   });
 

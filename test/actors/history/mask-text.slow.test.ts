@@ -32,7 +32,7 @@ test('masking never throws, and hides a credential that precedes any text', () =
   fc.assert(
     fc.property(errorText, (rest) => {
       const text = `Authorization: made-up-key\n${rest}`;
-      const stored = pack({ snapshot: { error: new Error(text) } });
+      const stored = pack({ snapshot: { status: 'error', error: new Error(text) } });
       for (const masked of [maskText(text, ['card']), maskRecordedErrors(stored, ['card'])]) {
         expect(masked.includes('made-up-key')).toBe(false);
         expect(masked.includes('Authorization: (hidden)')).toBe(true);

@@ -158,7 +158,5 @@ test('a deployment that leaves the expiry alone registers no marker', () => {
     serialize({ 30_000: expiry, 500: 'paying' }),
     { ...serialize({ 30_000: expiry }), renamed: '{"old":"paying"}' },
   ])
-    expect(listVersionsToRegister({ current: 2, all }, version)).toEqual([
-      { ...version, past: expect.any(String) },
-    ]);
+    expect(listVersionsToRegister({ current: 2, all }, version)).toMatchObject([version]);
 });

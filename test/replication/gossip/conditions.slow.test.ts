@@ -238,8 +238,9 @@ function check(conditions: Conditions) {
   const { hung, dead, megabitsPerSecond, backlog } = conditions;
   const result = simulate(conditions);
   expect(result.lagging).toEqual([]);
-  // With disks, the hub may copy an entry. Without them, so may each other node.
-  expect(result.entriesPerWrite).toBeLessThanOrEqual(syncMs === undefined ? nodeCount : 2);
+  // With disks, the hub may copy an entry. Without them, or in a service, so may each other node.
+  const mayAllCopy = syncMs === undefined || conditions.isService;
+  expect(result.entriesPerWrite).toBeLessThanOrEqual(mayAllCopy ? nodeCount : 2);
   // Every follower sends its backlog to a hub. A sender repeats a batch about once per second
   // while the receiver is syncing it, and more often with a lower staleness.
   const repeatMs = (800 * Math.min(600, ...stalenessMs)) / 600;
@@ -329,11 +330,12 @@ it.each<[string, Partial<Conditions>]>([
 });
 
 it.each([
-  { syncMs: 2, limit: 1.5 },
-  { syncMs: undefined, limit: 5 },
-])('25 nodes store few entries for each write at 20% loss: %j', ({ syncMs, limit }) => {
+  { syncMs: 2, isService: false, limit: 1.5 },
+  { syncMs: 2, isService: true, limit: 5 },
+  { syncMs: undefined, isService: true, limit: 5 },
+])('25 nodes store few entries for each write at 20% loss: %j', ({ limit, ...nodes }) => {
   const load = { writers: range(25), writeIntervalMs: 250 };
-  const result = check({ ...ideal, ...load, nodeCount: 25, syncMs, latencyMs: 100, loss: 0.2 });
+  const result = check({ ...ideal, ...load, ...nodes, nodeCount: 25, latencyMs: 100, loss: 0.2 });
   expect(result.dropped).toBeGreaterThan(100);
   expect(result.entriesPerWrite).toBeLessThan(limit);
 });
