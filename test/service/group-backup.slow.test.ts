@@ -145,7 +145,7 @@ test('a mistake in restore is reported before any machine is restored', async ()
 });
 
 function testInconsistentRestores(getOptions: () => Options): void {
-  test('a restore that would lose or repeat events is refused', async () => {
+  test('a restore that would lose or repeat events is rejected', async () => {
     const [source, early] = [createDirectory(), createDirectory()];
     for (const isFirst of [true, false]) {
       const shop = await start({ dataDir: source });

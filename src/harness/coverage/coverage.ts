@@ -35,7 +35,7 @@ export const COVERAGE_LABEL = 'coverage';
 const MAX_LISTED = 12;
 
 /**
- * Combines the charts that have the same structure, such as those of different nodes or runs. A part
+ * Combines the charts that have the same structure, such as the charts of different nodes or runs. A part
  * stays marked only if it is unreached in all of them.
  */
 export function mergeCoverage(charts: readonly Chart[]): Chart[] {

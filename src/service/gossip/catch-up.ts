@@ -71,7 +71,7 @@ export class CatchUp {
       this.#watchSources(stop).then(() => 'silence'),
     ]).finally(() => probe.close());
     if (outcome === 'caught up') {
-      // The source can lack the last writes of a process that has ended.
+      // The source can be missing the last writes of a process that has ended.
       const isLoaded = this.#load().then(() => true);
       while (!(await Promise.race([isLoaded, sleep(signal)]))) if (stream?.isFailing) break;
       return;

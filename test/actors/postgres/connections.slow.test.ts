@@ -133,7 +133,7 @@ describeOnPostgres('the connections to PostgreSQL', () => {
     },
   );
 
-  test('are refused if synchronous_commit = local would skip a synchronous standby', async () => {
+  test('are rejected if synchronous_commit = local would skip a synchronous standby', async () => {
     const { server } = postgres;
     onCleanup(async () => {
       await server.configure('synchronous_standby_names', '');

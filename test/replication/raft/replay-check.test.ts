@@ -89,7 +89,7 @@ test.each([
   ['another value', { limit: 2 }, 1],
   ['a new empty map', { limit: 1, added: VersionedMap.of() }, 0],
 ])(
-  'a restart with %s in `initial` is refused only if the state differs',
+  'a restart with %s in `initial` is rejected only if the state differs',
   (_, initial, refusals) => {
     const put = (state: object, last: string) => ({ ...state, last });
     const store = startStore(defineStore({ limit: 1 }, put));

@@ -43,7 +43,7 @@ export function listVersionsToRegister(charts: Charts | undefined, version: Vers
 const parseEntries = ({ renamed }: Version): Renamed => JSON.parse(renamed || '{}');
 
 /**
- * Returns the entries that override those of a new version, and the next value of `Charts.past`. This
+ * Returns the entries that override a new version's entries, and the next value of `Charts.past`. This
  * can't wait until an actor migrates, because the store may have removed the running version by then.
  */
 function reviewVersion(charts: Charts, version: Version) {

@@ -111,7 +111,7 @@ describe.each(['open', 'fixed'])('a process with %s membership that stops', (mem
   });
 
   test.each([undefined, '>'])(
-    'succeeds together with the other last process, beside a subscriber to %s',
+    'succeeds together with the other last process, alongside a subscriber to %s',
     async (subject) => {
       const [first, second, dead] = await startCluster(3);
       if (subject) world.nats.addMonitor(subject);

@@ -102,7 +102,7 @@ describe.each(['open', 'fixed'])('a new process with %s membership', (membership
   });
 
   test.each([undefined, '>', 'maelstate.default.>'])(
-    'waits for a paused peer, and so does the next one, beside a subscriber to %s',
+    'waits for a paused peer, and so does the next one, alongside a subscriber to %s',
     async (subject) => {
       if (subject) world.nats.addMonitor(subject);
       const first = start();
